@@ -33,6 +33,10 @@ pub enum RunFindingKind {
     BootNotTested,
     /// The value that a setting had before `--from` changed it.
     Original,
+    /// The version of Nomad that the files of `--from` install. The setting has no value if they do not say.
+    OriginalVersion,
+    /// The agents of `--from` that have default settings, because the user's are not known.
+    MadeUpAgents,
     /// Where an agent of a live cluster runs. The subjects are the agent, its name in Nomad, and its instance.
     Machine,
     /// What has happened to the other jobs of a live cluster.
@@ -105,7 +109,12 @@ impl RunFindingKind {
             Self::Line => "line: ",
             Self::Seen => "seen: ",
             Self::Output => "output: ",
-            Self::Cause | Self::NoRequests | Self::OnlyChecks | Self::Note => "",
+            Self::Cause
+            | Self::NoRequests
+            | Self::OnlyChecks
+            | Self::OriginalVersion
+            | Self::MadeUpAgents
+            | Self::Note => "",
         }
     }
 
@@ -201,6 +210,14 @@ impl RunFinding {
     pub fn jobs(&self) -> impl Iterator<Item = &str> {
         self.subjects.iter().filter_map(|subject| match subject {
             RunFindingSubject::Job(job) => Some(job.as_str()),
+            _ => None,
+        })
+    }
+
+    /// Returns the agents or machines that it is about.
+    pub fn machines(&self) -> impl Iterator<Item = &str> {
+        self.subjects.iter().filter_map(|subject| match subject {
+            RunFindingSubject::Machine(name) => Some(name.as_str()),
             _ => None,
         })
     }

@@ -15,9 +15,10 @@ use rehearse_first_boot::from_terraform::{
 };
 use rehearse_first_boot::recording::FailedStart;
 use rehearse_first_boot::verdict::BootFinding as _;
+use rehearse_nomad::agent_config::originals;
 use rehearse_nomad::companion::Product;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
-use rehearse_nomad::spec::Arch;
+use rehearse_nomad::spec::{Adoption, Arch};
 use rehearse_scenario::runner::UserAgentConfig;
 
 use super::Terraform;
@@ -58,13 +59,14 @@ impl Terraform {
         let image = settings.boot_image.clone();
         let mut results = draft.results(image.filter(|_| !settings.real_packages));
         results.named_images.clone_from(&settings.named_images);
+        let version = draft.nomad_version();
         let machines = draft.machines();
         if settings.real_packages {
             bench
                 .use_real_packages(machines, settings, &mut results, request)
                 .await?;
         } else if results.wants_nomad(machines) {
-            results.image_with_nomad = bench.image_with_nomad(request).await?;
+            results.image_with_nomad = bench.image_with_nomad(request, version).await?;
         }
         let booted = bench.read_agent_files(machines, dir, &mut results).await?;
         Ok((draft, results, booted))
@@ -89,6 +91,16 @@ fn agent_files(booted: &BootSummary) -> Vec<UserAgentConfig> {
         .agent_files()
         .map(|(name, files)| UserAgentConfig { name, files })
         .collect()
+}
+
+/// Returns what a comparison must know about the files. A version that the user names stands in for theirs.
+fn origin(request: &ClusterRequest, coverage: &ConfigurationCoverage) -> Vec<RunFinding> {
+    let adoption = request.spec.adoption.as_ref();
+    let of_files = adoption.and_then(Adoption::original_version);
+    let version = of_files.as_ref().or(request.engine.version.as_ref());
+    let mut findings = vec![originals::version(version)];
+    findings.extend(originals::made_up(&coverage.made_up_agents));
+    findings
 }
 
 fn store_recording(results: &BootResults, host: &CallingProgram<'_>) -> Result<(), Failure> {
@@ -135,6 +147,7 @@ impl ExecutedConfiguration {
             store_recording(&results, host)?;
         }
         let (coverage, mut machines) = finished?;
+        request.origin = origin(request, &coverage);
         if let Ok(machines) = &mut machines {
             machines.is_kept = terraform.settings.as_written;
         }

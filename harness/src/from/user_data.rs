@@ -62,13 +62,15 @@ impl UserDataHost<'_> {
     pub(super) async fn image_with_nomad(
         &self,
         request: &ClusterRequest,
+        original_version: Option<semver::Version>,
     ) -> Result<Option<String>, Failure> {
         if Arch::host() != Some(request.spec.arch) {
             return Ok(None);
         }
         let view = self.host.printer.view();
         let progress = super::brief((*view).as_ref(), false);
-        let supply = self.supply(&progress);
+        let mut supply = self.supply(&progress);
+        supply.original_version = original_version;
         let build = Box::pin(supply.workbench_with_nomad(&request.engine, request.spec.arch));
         self.unless_interrupted(&new_run(), build).await
     }

@@ -22,6 +22,7 @@ use crate::host::{CallingProgram, Printer};
 /// A configuration whose boot has been judged.
 pub struct BootedConfiguration {
     pub(super) spec: ClusterSpec,
+    pub(super) origin: Vec<RunFinding>,
     /// The machines, if scenarios run on them instead of the secured cluster.
     pub(super) as_written: Option<Arc<ConfigurationBoot>>,
     coverage: ConfigurationCoverage,
@@ -62,6 +63,7 @@ impl NewClusters {
         self.request.why_newer = request.why_newer;
         self.from = Some(BootedConfiguration {
             spec: request.spec,
+            origin: request.origin,
             as_written: source.machines.ok().filter(|machines| machines.is_kept),
             coverage: source.coverage,
             described: Once::new(),

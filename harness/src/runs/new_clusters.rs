@@ -212,6 +212,7 @@ impl NewClusters {
                 name: spec.name.clone(),
                 ..from.spec.clone()
             };
+            request.origin.clone_from(&from.origin);
         }
         (spec.servers, spec.clients) = (size.servers, size.clients);
         if let Some((first, further)) = size.regions.split_first() {

@@ -226,7 +226,7 @@ fn write_old_and_new_job(folder: &Path) {
 }
 
 /// Caches a program that has this version, and fails as an agent.
-async fn cache_broken_release(folder: &Path, version: &str) {
+pub async fn cache_broken_release(folder: &Path, version: &str) {
     let source = format!(
         r#"int puts(const char *); int main(int count, char **words) {{ puts("Nomad v{version}"); return words[1][0] == 'a'; }}"#
     );

@@ -4,15 +4,16 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::spec::Pull;
 use semver::Version;
 
 use super::{
-    AgentProgram, DEFAULT_VERSION, EngineContext, EngineError, EngineRequest, ReleaseError, binary,
-    image, license, release, report_version, simulator,
+    AgentProgram, DEFAULT_VERSION, EngineContext, EngineError, EngineKind, EngineRequest,
+    ReleaseError, binary, image, license, release, report_version, simulator,
 };
 
-/// Returns why a download has failed in this process, by the server's address. So later clusters do not wait for that
-/// server again, and get the same Nomad.
+/// Returns why a download has failed in this process, by the server's address, or by that and a version. So later
+/// clusters do not wait for that server again, and get the same Nomad.
 fn failed_servers() -> MutexGuard<'static, BTreeMap<String, String>> {
     static FAILED: Mutex<BTreeMap<String, String>> = Mutex::new(BTreeMap::new());
     FAILED.lock().unwrap_or_else(PoisonError::into_inner)
@@ -30,6 +31,9 @@ pub(super) async fn choose(
     if request.binaries.contains_key(&context.arch) {
         return binary::provide(context, request, "a binary was given").await;
     }
+    if let Some(program) = Box::pin(original_version(context, request)).await? {
+        return Ok(program);
+    }
     if binary::on_path(context, "nomad").is_some() {
         match binary::provide(context, request, "`nomad` is on PATH").await {
             Ok(program) => return Ok(program),
@@ -45,6 +49,67 @@ pub(super) async fn choose(
         return wanted_release(context, request, "a version was requested").await;
     }
     Box::pin(best_release(context, request)).await
+}
+
+/// Provides a release for the engine `release`.
+pub(super) async fn requested_release(
+    context: &EngineContext<'_>,
+    request: &EngineRequest,
+) -> Result<AgentProgram, EngineError> {
+    match Box::pin(original_version(context, request)).await? {
+        Some(program) => Ok(program),
+        None => wanted_release(context, request, "requested").await,
+    }
+}
+
+/// Provides the version that the user's machines install, unless another Nomad is named or it cannot be had.
+async fn original_version(
+    context: &EngineContext<'_>,
+    request: &EngineRequest,
+) -> Result<Option<AgentProgram>, EngineError> {
+    const REASON: &str = "your files install it";
+    let Some(version) = &context.original_version else {
+        return Ok(None);
+    };
+    if request.names_nomad() {
+        return Ok(None);
+    }
+    if request.kind == EngineKind::Auto && is_on_path(context, request, version).await {
+        // The usual choice takes it, or says why it cannot.
+        return Ok(None);
+    }
+
+    let source = request.releases();
+    let download = format!("{} {version}", source.base);
+    let known = failed_servers().get(&download).cloned();
+    let why = if let Some(why) = known {
+        why
+    } else if context.pull == Pull::Never && source.cached(version, context.arch).is_none() {
+        "it is not in the cache, and `--pull never` forbids the download".to_owned()
+    } else if let Err(error) = license(request, version, context.environment) {
+        with_causes(&error)
+    } else {
+        match from_release(context, request, version, REASON).await {
+            Err(error) if is_only_unavailable(&error) => note_failure(&error, &download),
+            outcome => return outcome.map(Some),
+        }
+    };
+    context.progress.note(format!(
+        "cannot use Nomad {version}, which your files install: {why}"
+    ));
+    Ok(None)
+}
+
+async fn is_on_path(
+    context: &EngineContext<'_>,
+    request: &EngineRequest,
+    version: &Version,
+) -> bool {
+    let Ok(path) = binary::find(context, request).await else {
+        return false;
+    };
+    let found = binary::native_version(&path, context.time_limit()).await;
+    found.is_ok_and(|found| found == *version)
 }
 
 /// Tries the default release, and then the cached ones. The simulator is the last resort.
@@ -138,7 +203,7 @@ fn is_only_unavailable(error: &EngineError) -> bool {
 }
 
 /// Provides the release that the user has named, or else the default. If that is too old, it is the newest known one.
-pub(super) async fn wanted_release(
+async fn wanted_release(
     context: &EngineContext<'_>,
     request: &EngineRequest,
     reason: &str,

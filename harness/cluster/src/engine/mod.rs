@@ -274,6 +274,7 @@ pub(crate) struct EngineContext<'a> {
     pull: Pull,
     timeout: Option<Duration>,
     why_newer: Option<&'a str>,
+    original_version: Option<Version>,
     is_for_clients: bool,
 }
 
@@ -309,6 +310,9 @@ pub struct ProgramProvider<'a> {
     pub timeout: Option<Duration>,
     /// Why the default release is too old for the cluster.
     pub(crate) why_newer: Option<&'a str>,
+    /// The version that the user's machines install. It runs if no Nomad is named, and if it can be had.
+    #[doc(hidden)]
+    pub original_version: Option<Version>,
     /// The architectures of the clients that will run the program.
     pub(crate) client_archs: BTreeSet<Arch>,
 }
@@ -327,6 +331,7 @@ impl<'a> ProgramProvider<'a> {
             pull: Pull::default(),
             timeout: None,
             why_newer: None,
+            original_version: None,
             client_archs: BTreeSet::new(),
         }
     }
@@ -340,6 +345,7 @@ impl<'a> ProgramProvider<'a> {
             pull: self.pull,
             timeout: self.timeout,
             why_newer: self.why_newer,
+            original_version: self.original_version.clone(),
             is_for_clients: self.client_archs.contains(&arch),
         }
     }
@@ -364,9 +370,7 @@ impl<'a> ProgramProvider<'a> {
             }
             (_, Some(option)) => Err(EngineError::SimulatorOnly { option }),
             (EngineKind::Binary, None) => binary::provide(&context, request, "requested").await,
-            (EngineKind::Release, None) => {
-                choice::wanted_release(&context, request, "requested").await
-            }
+            (EngineKind::Release, None) => choice::requested_release(&context, request).await,
             (EngineKind::Image, None) => image::provide(&context, request).await,
             (EngineKind::Auto, None) => choice::choose(&context, request).await,
         }?;

@@ -313,6 +313,10 @@ impl Target for LocalCluster {
                 ));
             }
         }
+        match self.folder.read_origin() {
+            Ok(origin) => findings.extend(origin),
+            Err(error) => findings.push(RunFindingKind::Warning.with(error.to_string())),
+        }
         if let Some(label) = self.companions_label() {
             findings.push(RunFindingKind::Note.with(format!("with real {label}")));
         }

@@ -5,6 +5,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use rehearse_jobspec::config::keys::Key;
+use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::owner::OwnerProcess;
 use rehearse_nomad::spec::{AgentName, Arch, ClusterSpec, DEFAULT_REGION, Role, Subnet};
 use rehearse_nomad::twin::{OriginalCluster, Twin};
@@ -56,6 +57,9 @@ pub struct ClusterRequest {
     /// Why the default release is too old for the command's jobs, scenarios or Terraform files.
     #[doc(hidden)]
     pub why_newer: Option<String>,
+    /// What reports and inventories must say about the files that the agents come from.
+    #[doc(hidden)]
+    pub origin: Vec<RunFinding>,
     /// The roles whose number of agents the user has chosen. Scenarios and jobs may change the others.
     fixed_counts: Vec<Role>,
     /// The process with which an ephemeral cluster ends.
@@ -95,6 +99,7 @@ impl ClusterRequest {
             client_aliases: BTreeMap::new(),
             log_folder: None,
             why_newer: None,
+            origin: Vec::new(),
             fixed_counts: Vec::new(),
             owner: OwnerProcess::this(),
         }

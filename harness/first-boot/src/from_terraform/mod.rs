@@ -140,6 +140,13 @@ impl<'a> ClusterDraft<'a> {
         &mut self.aws
     }
 
+    /// Returns the version of Nomad that the configuration installs, if its text shows that.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn nomad_version(&self) -> Option<semver::Version> {
+        lint::nomad_version(&self.configuration, &self.aws).map(|(version, _)| version)
+    }
+
     /// Returns the empty results for [`read_agent_files`]. `image` is the user's image for user data.
     #[must_use]
     pub fn results(&self, image: Option<String>) -> BootResults {

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use rehearse_jobspec::config::keys::Key;
+use semver::Version;
 use serde_json::{Value, json};
 
 use super::companions;
@@ -69,6 +70,34 @@ pub fn findings(agents: &[Adopted], products: &[Product]) -> Vec<RunFinding> {
         findings.push(finding);
     }
     findings
+}
+
+/// Returns the finding about the version of Nomad that the user's machines should have.
+#[must_use]
+pub fn version(version: Option<&Version>) -> RunFinding {
+    let text = match version {
+        Some(version) => format!("your machines should have Nomad {version}"),
+        None => "your files name no version of Nomad".to_owned(),
+    };
+    // An agent reports suffixes such as `+ent` in other fields.
+    let number = version.map(|version| Version::new(version.major, version.minor, version.patch));
+    RunFindingKind::OriginalVersion
+        .with(text)
+        .about(RunFindingSubject::Setting {
+            key: "version".to_owned(),
+            value: number.map(|number| json!(number.to_string())),
+        })
+}
+
+/// Returns the finding about the agents that lack the user's settings, if there are any.
+#[must_use]
+pub fn made_up(agents: &[String]) -> Option<RunFinding> {
+    if agents.is_empty() {
+        return None;
+    }
+    let text = format!("default settings replace yours on {}", agents.join(", "));
+    let subjects = agents.iter().cloned().map(RunFindingSubject::Machine);
+    Some(subjects.fold(RunFindingKind::MadeUpAgents.with(text), RunFinding::about))
 }
 
 fn is_compared(key: &str, agent: &Adopted) -> bool {

@@ -1,7 +1,7 @@
 //! What is expected to differ between two clusters that are set up alike. Everything else is compared.
 
 use ExpectedDifferenceScope::{
-    Always, Chosen, Device, Host, Installed, Measured, Preset, Target, Unique,
+    Always, Applied, Chosen, Device, Host, Installed, Measured, Preset, Target, Unique,
 };
 
 /// When a difference is expected.
@@ -13,6 +13,8 @@ pub enum ExpectedDifferenceScope {
     Host,
     /// Like [`Host`], but a live cluster must have what the local one has, and it must be healthy.
     Installed,
+    /// If a copy from `--from` lacks the whole object, and the other side is live.
+    Applied,
     /// If both sides are local.
     Chosen,
     /// If a side is local, and does not come from `--from`.
@@ -49,6 +51,7 @@ const fn entry(
 }
 
 const ADDRESS: &str = "each machine has its own addresses";
+const APPLIED: &str = "`--from` does not create what is applied through Nomad's API";
 const BUILD: &str = "builds of one version behave alike";
 const COPY: &str = "it is compared under another key";
 const HARDWARE: &str = "it describes the hardware";
@@ -147,6 +150,9 @@ pub const TABLE: &[ExpectedDifference] = &[
     entry("keyring", Host, "a local cluster has no key management service"),
 
     entry("node.Drivers", Installed, "a local cluster has only the drivers that work on this machine"),
+
+    entry("namespace", Applied, APPLIED),
+    entry("node_pool", Applied, APPLIED),
 
     entry("version", Chosen, "local clusters are there to compare versions"),
 

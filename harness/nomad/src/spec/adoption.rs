@@ -184,13 +184,17 @@ impl Adoption {
         )
     }
 
+    /// Returns the version of [`Self::version`] that the configuration has.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn original_version(&self) -> Option<semver::Version> {
+        self.version.as_ref()?.theirs.as_ref()?.parse().ok()
+    }
+
     /// Records the version that runs here. If it is the original one, there is no difference to
     /// declare.
     pub fn runs(&mut self, version: &semver::Version) {
-        let theirs = self
-            .version
-            .as_ref()
-            .and_then(|declared| declared.theirs.as_ref()?.parse().ok());
+        let theirs = self.original_version();
         if theirs.is_none_or(|theirs| without_build(&theirs) == without_build(version)) {
             self.version = None;
         }

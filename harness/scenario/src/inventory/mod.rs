@@ -4,6 +4,7 @@
 //! new setting of Nomad needs no change here.
 
 pub(crate) mod flatten;
+mod made_up;
 mod read;
 mod summary;
 mod target;
@@ -51,6 +52,9 @@ impl Inventory {
         report
             .findings
             .retain(|finding| finding.kind != RunFindingKind::Machine);
+        findings.retain(|finding| {
+            finding.kind == RunFindingKind::Machine || !report.findings.contains(finding)
+        });
         report.findings.append(&mut findings);
         report.configuration = Some(self.configuration);
         report.inventory = self.details;

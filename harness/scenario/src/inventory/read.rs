@@ -57,7 +57,9 @@ const PARTS: [Part; 4] = [
 
 impl Inventory {
     pub async fn take(target: &dyn Target, storage: ValueStorage) -> Self {
-        Self::read(&ReadableTarget::list(target).await, storage).await
+        let mut inventory = Self::read(&ReadableTarget::list(target).await, storage).await;
+        inventory.forget_made_up_agents();
+        inventory
     }
 
     /// What does not respond is recorded as not read.

@@ -30,7 +30,13 @@ impl ReadableTarget {
     pub(super) async fn list(target: &dyn Target) -> Self {
         let mut findings = target.findings();
         findings.retain(|finding| {
-            [RunFindingKind::Machine, RunFindingKind::Original].contains(&finding.kind)
+            matches!(
+                finding.kind,
+                RunFindingKind::Machine
+                    | RunFindingKind::Original
+                    | RunFindingKind::OriginalVersion
+                    | RunFindingKind::MadeUpAgents
+            )
         });
         let regions = AgentDirectory::of(target).by_region().into_iter();
         let mut cluster = Self {

@@ -95,12 +95,11 @@ async fn our_terraform_gives_the_same_results_here_and_live_on_nomad_itself() {
     machines.remove().await;
 
     the_local_copy_has_no_drift(&machines, run).await;
-    // Only the test machines have `tests/machines/guest/client.hcl`, and another team's namespace.
+    // Only the test machines have `tests/machines/guest/client.hcl`.
     let expected = [
-        "verdicts agree; 5 differences",
+        "verdicts agree; 4 differences",
         "drift: client.cpu_total_compute",
         "drift: client.options.fingerprint.denylist",
-        "drift: namespace.team",
         "drift: node.Drivers.docker of client-1..3",
         "drift: client.options.driver.allowlist",
     ];
@@ -142,11 +141,11 @@ async fn the_local_copy_has_no_drift(machines: &Machines, run: &str) {
     machines
         .expect(&format!("rehearse down {name}"), 0, &[])
         .await;
-    // These differences are real: see `tests/machines/guest/client.hcl`, and `team.rs`.
-    let compare = "rehearse compare local-inventory live-inventory --gate all --tolerance namespace.team=free \
+    // These differences are real: see `tests/machines/guest/client.hcl`.
+    let compare = "rehearse compare local-inventory live-inventory --gate all \
                    --tolerance node.Drivers.docker=free --tolerance client.options=free \
                    --tolerance client.cpu_total_compute=free";
-    machines.expect(compare, 0, &["5 accepted"]).await;
+    machines.expect(compare, 0, &["4 accepted"]).await;
 }
 
 async fn a_private_cluster_is_tested_and_healed_through_ssh_on_nomad_itself() {

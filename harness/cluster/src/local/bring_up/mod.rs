@@ -21,6 +21,7 @@ use futures::future::BoxFuture;
 use futures::{FutureExt as _, StreamExt as _};
 use rehearse_nomad::client::Token;
 use rehearse_nomad::environment::Environment;
+use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::spec::{ClusterSpec, Subnet};
 use rehearse_nomad::twin::Twin;
 use tokio::sync::{Notify, OnceCell};
@@ -128,6 +129,7 @@ impl ClusterRequest {
             consul_tokens: OnceCell::new(),
             request: &self.engine,
             why_newer: self.why_newer_nomad(),
+            origin: &self.origin,
             options,
             environment,
             docker: docker.clone(),
@@ -167,6 +169,7 @@ struct Attempt<'a> {
     request: &'a EngineRequest,
     /// Why the default release is too old for the cluster.
     why_newer: Option<String>,
+    origin: &'a [RunFinding],
     options: &'a BringUpOptions,
     environment: &'a Environment,
     docker: Arc<dyn AgentRuntime>,
@@ -252,6 +255,7 @@ impl Attempt<'_> {
         let mut planned = self.lay_out(&facts, programs, extras).await?;
         companions.map_or(Ok(()), |stored| self.folder.write_companions(&stored))?;
         self.folder.write_programs(&planned.programs)?;
+        self.folder.write_origin(self.origin)?;
         self.snapshot
             .map_or(Ok(()), |_| self.folder.mark_snapshot())?;
         self.add_own_files(&mut planned)?;

@@ -72,6 +72,8 @@ impl Attempt<'_> {
         let mut supply = ProgramProvider::new(self.environment, self.docker.as_ref(), progress);
         (supply.pull, supply.timeout) = (self.spec.pull, self.options.timeout);
         supply.why_newer = self.why_newer.as_deref();
+        let adoption = self.spec.adoption.as_ref();
+        supply.original_version = adoption.and_then(|adoption| adoption.original_version());
         supply.client_archs = self.spec.archs_of(Role::Client);
         supply
     }

@@ -8,6 +8,7 @@
 //!                 management.token  the bootstrap token
 //!                 heal.journal      what runs have changed and not undone yet
 //!                 agents.json       configuration of agents that were adopted from elsewhere
+//!                 origin.json       what reports say about the files that they come from
 //!                 as-written.json   how to get into a cluster that runs with its own files
 //!                 companions.json   programs, ports, keys and tokens of Consul and Vault
 //!                 programs.json     how the agents are started
@@ -28,6 +29,7 @@ use std::io::{self, Write as _};
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
+use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::spec::{Adopted, AdoptedSetting, AgentName, Arch};
 
 use self::record::SCHEMA;
@@ -52,6 +54,7 @@ const SETTINGS_FILE: &str = "agents.json";
 const BOOT_RESULTS_FILE: &str = "boot-results.json";
 
 const ACCESS_FILE: &str = "as-written.json";
+const ORIGIN_FILE: &str = "origin.json";
 const PROGRAMS_FILE: &str = "programs.json";
 const SNAPSHOT_MARK: &str = "from-snapshot";
 const COMPANIONS_FILE: &str = "companions.json";
@@ -210,6 +213,17 @@ impl ClusterFolder {
     /// Clusters of earlier versions have none. Their clients do not run in a `unit`.
     pub(super) fn read_programs(&self) -> Result<BTreeMap<Arch, AgentProgram>, ClusterFolderError> {
         self.read_or_default(PROGRAMS_FILE)
+    }
+
+    pub(super) fn write_origin(&self, findings: &[RunFinding]) -> Result<(), ClusterFolderError> {
+        if findings.is_empty() {
+            return Ok(());
+        }
+        self.write_json(ORIGIN_FILE, &findings)
+    }
+
+    pub(super) fn read_origin(&self) -> Result<Vec<RunFinding>, ClusterFolderError> {
+        self.read_or_default(ORIGIN_FILE)
     }
 
     pub(super) fn has_snapshot(&self) -> bool {

@@ -140,6 +140,8 @@ pub(super) struct ComparedCluster<'a> {
     pub configuration: &'a Configuration,
     pub details: Option<&'a InventoryDetails>,
     pub is_live: bool,
+    /// The version that the files of `--from` install; `None` if the cluster is no such copy.
+    pub original_version: Option<Reading>,
     pub agents: Vec<ComparedAgent<'a>>,
     /// By their names.
     pub settings: BTreeMap<String, Setting>,
@@ -156,6 +158,7 @@ impl<'a> ComparedCluster<'a> {
             configuration: run.report.configuration.as_ref()?,
             details: run.inventory.as_ref(),
             is_live: is_live(&run.report),
+            original_version: super::version::of_files(run),
             agents: vec![ComparedAgent::default()],
             settings: BTreeMap::new(),
             restored: BTreeSet::new(),
@@ -281,6 +284,7 @@ impl<'a> ComparedCluster<'a> {
         for agent in agents {
             if let RunFindingSubject::Machine(name) = agent
                 && let Some(index) = self.indexes.get(name.as_str())
+                && self.agents[*index].has_config
             {
                 self.add(key, &[(*index, value.as_ref().unwrap_or(&Value::Null))]);
                 self.restored.insert(key.clone());

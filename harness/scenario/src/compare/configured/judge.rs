@@ -170,6 +170,11 @@ impl<'a> Judge<'a> {
                 return Some(Judgement::NotComparable(expected.why, None));
             }
             ExpectedDifferenceScope::Preset => !local.has_users_value(self.key),
+            ExpectedDifferenceScope::Applied => {
+                local.original_version.is_some()
+                    && self.setting.is_object
+                    && is_unset(&columns.sides[1 - live])
+            }
             ExpectedDifferenceScope::Installed if self.setting.is_object => {
                 let mut changed = local.restored.iter();
                 let is_forced = changed.any(|key| {
@@ -239,7 +244,7 @@ impl<'a> Judge<'a> {
         let mut live = self.clusters.iter().filter(|cluster| cluster.is_live);
         let mut preset = (0..2).filter(|side| !self.clusters[*side].has_users_value(self.key));
         match scope {
-            ExpectedDifferenceScope::Always => false,
+            ExpectedDifferenceScope::Always | ExpectedDifferenceScope::Applied => false,
             ExpectedDifferenceScope::Host
             | ExpectedDifferenceScope::Installed
             | ExpectedDifferenceScope::Chosen => live.next().is_none(),

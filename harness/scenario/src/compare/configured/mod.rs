@@ -11,6 +11,7 @@ mod pair;
 mod peers;
 mod processes;
 mod unread;
+mod version;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -110,6 +111,7 @@ impl ComparisonOutcome {
             .extend(here.restored.union(&there.restored).cloned());
         let clusters = &mut [here, there];
         checksums::resolve(clusters);
+        version::restore(clusters);
         Pair {
             clusters,
             labels,

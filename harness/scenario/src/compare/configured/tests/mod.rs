@@ -1,6 +1,7 @@
 //! Tests of the comparison of reported configurations.
 
 mod inventories;
+mod local_copies;
 mod plain_values;
 
 use rehearse_nomad::agent_config::{self, ServerSecrets};

@@ -1,0 +1,119 @@
+//! What a copy from `--from` has of the files: their version of Nomad, and their settings.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use axum::http::StatusCode;
+use serde_json::{Value, json};
+
+use super::{CLIENT, SERVER, SIMULATED, configuration, up};
+use crate::Sandbox;
+use crate::office::cache_broken_release;
+
+pub(super) async fn an_inventory_has_the_files_version_and_no_made_up_settings() {
+    let sandbox = Sandbox::new().await;
+    let edits = [
+        (SERVER, "nomad=1.11.3", "nomad=1.8.3"),
+        (CLIENT, "set -e", "@\nfalse"),
+        (CLIENT, "nomad=1.11.3", "nomad=1.8.3"),
+    ];
+    let (code, text) = up(
+        &sandbox,
+        "partial",
+        &edits,
+        &[SIMULATED, "--allow-failed-boot"],
+    )
+    .await;
+    assert_eq!(code, 0, "{text}");
+
+    let report = sandbox.folder.path().join("local");
+    let (code, out, err) = sandbox
+        .run(&["inventory", "partial", "--report", report.to_str().unwrap()])
+        .await;
+    sandbox.run_ok(&["down", "partial"]).await;
+    assert!(
+        code == 31 && out.contains("configuration of client: it has default settings"),
+        "{code}: {out}{err}"
+    );
+    let text = std::fs::read_to_string(report.join("inventory.json")).unwrap();
+    let file: Value = serde_json::from_str(&text).unwrap();
+    let groups = file["configuration"]["agents"].as_array().unwrap();
+    assert_eq!(
+        Value::from_iter(groups.iter().map(|group| group["names"].clone())),
+        json!([["server"]])
+    );
+    let version = json!({ "setting": { "key": "version", "value": "1.8.3" } });
+    assert!(
+        file["findings"].to_string().contains(&version.to_string()),
+        "{text}"
+    );
+}
+
+/// No release comes up here, so each command ends after its choice.
+pub(super) async fn the_files_version_runs_if_none_is_named_and_it_can_be_had() {
+    let sandbox = Sandbox::new().await;
+    let folder = sandbox.folder.path();
+    let default = rehearse_cluster::engine::DEFAULT_VERSION.to_string();
+    for version in ["1.9.7", "1.11.3", &default] {
+        cache_broken_release(folder, version).await;
+    }
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let mirror = format!("http://{}", listener.local_addr().unwrap());
+    let requests = Arc::new(AtomicUsize::new(0));
+    let counted = requests.clone();
+    let router = axum::Router::new().fallback(move || {
+        counted.fetch_add(1, Ordering::Relaxed);
+        std::future::ready(StatusCode::NOT_FOUND)
+    });
+    tokio::spawn(axum::serve(listener, router).into_future());
+
+    for (files, options, expected, asks_mirror) in [
+        ("1.11.3", "--engine=auto --pull=never", "1.11.3", false),
+        (
+            "1.11.3",
+            "--engine=release --nomad-version=1.9.7",
+            "1.9.7",
+            false,
+        ),
+        ("1.8.3", "--engine=release --pull=never", &default, false),
+        (
+            "1.8.3",
+            "--engine=simulator --pull=missing",
+            "SIMULATED",
+            false,
+        ),
+        ("1.8.3", "--engine=release --pull=missing", &default, true),
+    ] {
+        let package = format!("nomad={files}");
+        let dir =
+            configuration(&[SERVER, CLIENT].map(|file| (file, "nomad=1.11.3", package.as_str())));
+        let mut command = sandbox.rehearse();
+        command
+            .args(["up", "versioned", "--as-written", "--from"])
+            .arg(dir.path())
+            .args(options.split(' '))
+            .env("XDG_CACHE_HOME", folder.join("cache"))
+            .env("REHEARSE_RELEASES", &mirror)
+            .env("REHEARSE_RELEASE_KEY_ADDRESS", &mirror);
+        let (code, out, err) = sandbox.texts(command).await;
+        if code == 0 {
+            sandbox.run_ok(&["down", "versioned"]).await;
+        }
+        let engine = err.lines().find(|line| line.contains("engine: "));
+        assert!(
+            engine.is_some_and(|line| line.contains(expected)),
+            "{options}: {out}{err}"
+        );
+        assert_eq!(
+            requests.swap(0, Ordering::Relaxed) > 0,
+            asks_mirror,
+            "{options}"
+        );
+        assert_eq!(
+            err.contains("cannot use Nomad 1.8.3"),
+            expected == default,
+            "{options}: {err}"
+        );
+    }
+    sandbox.assert_nothing_left("versioned").await;
+}
