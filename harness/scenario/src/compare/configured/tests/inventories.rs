@@ -750,7 +750,7 @@ fn each_kind_of_row_agrees_with_each_gate_in_every_output() {
             for run in &mut runs {
                 (run.report.scenario, run.report.verdict) = (scenario.to_owned(), Verdict::Passed);
             }
-            let outcome = outcome(runs.each_ref(), &["clients=free"], gate);
+            let mut outcome = outcome(runs.each_ref(), &["clients=free"], gate);
             let (answer, text, page) = (
                 outcome.answer(),
                 outcome.to_detailed_text(),
@@ -792,10 +792,7 @@ fn each_kind_of_row_agrees_with_each_gate_in_every_output() {
             if gate.is_none() {
                 let released = Comparison::from(&outcome);
                 // The released type has no field for them.
-                let outcome = ComparisonOutcome {
-                    inventories: Vec::new(),
-                    ..outcome
-                };
+                outcome.inventories.clear();
                 assert_eq!(
                     (released.exit_code(), crate::compare::to_text(&released)),
                     (code, outcome.to_text())
