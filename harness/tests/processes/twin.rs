@@ -161,6 +161,10 @@ async fn a_twin_on_nomad_itself_differs_only_as_it_says_and_contacts_nothing() {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let text = std::fs::read(folder.join("prod/inventory.json")).unwrap();
     let mut inventory: Value = serde_json::from_slice(&text).unwrap();
+    assert_eq!(
+        inventory["inventory"]["capacity"]["client-2"]["memory_mb"],
+        65536
+    );
     add_addresses(&mut inventory, &listener.local_addr().unwrap().to_string());
     std::fs::write(folder.join("edited.json"), inventory.to_string()).unwrap();
 

@@ -101,6 +101,7 @@ impl OriginalAgent {
 
     pub fn is_client(&self) -> bool {
         self.get("client.enabled") == Some(&Value::Bool(true))
+            || self.below("node.").next().is_some()
     }
 
     fn version(&self) -> Option<Version> {
@@ -308,7 +309,7 @@ impl OriginalCluster {
                 capacity: details.capacity.get(&stored.name).copied(),
                 arch: stored.arch.as_str().and_then(|arch| arch.parse().ok()),
             };
-            if stored.role == Role::Client || agent.is_client() || agent.capacity.is_some() {
+            if stored.role == Role::Client || agent.is_client() {
                 clients.push(agent.clone());
             }
             if stored.role == Role::Server {

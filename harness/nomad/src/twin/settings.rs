@@ -16,7 +16,8 @@ use crate::spec::Role;
 const CPU: &str = "client.cpu_total_compute";
 const MEMORY: &str = "client.memory_total_mb";
 const VOLUME_NAME_BYTES_MAX: usize = 64;
-const DRIVERS: [&str; 3] = ["docker", "mock_driver", "raw_exec"];
+/// The drivers that local clients may have, beside `mock_driver`.
+const DRIVERS: [&str; 2] = ["docker", "raw_exec"];
 
 /// The keys that follow from the shape of the twin, or that [`AgentCopy::add_node`] handles.
 const OF_SHAPE: &[&str] = &[
@@ -229,7 +230,7 @@ impl<'a> AgentCopy<'a> {
         }
     }
 
-    /// Adds the host volumes, and notes the drivers that are missing.
+    /// Adds the host volumes, and notes the drivers that differ.
     fn add_node(&mut self, group: &NodeGroup) {
         for (name, is_read_only) in group.host_volumes.iter().flatten() {
             let block = format!("client.host_volume.{name}");
@@ -248,11 +249,18 @@ impl<'a> AgentCopy<'a> {
                 .insert(format!("{block}.read_only"), json!(is_read_only));
         }
 
-        for driver in group.drivers.iter().flatten() {
-            if !DRIVERS.contains(&driver.as_str()) {
-                let what = format!("the driver {driver}");
-                self.omissions.add(Omission::NotAllowed, what);
+        let Some(drivers) = &group.drivers else {
+            return;
+        };
+        for driver in drivers {
+            if !DRIVERS.contains(&driver.as_str()) && driver != "mock_driver" {
+                let key = format!("node.Drivers.{driver}");
+                self.omissions.add(Omission::NotAllowed, key);
             }
+        }
+        for driver in DRIVERS.into_iter().filter(|own| !drivers.contains(*own)) {
+            let key = format!("node.Drivers.{driver}");
+            self.omissions.add(Omission::Own, key);
         }
     }
 

@@ -186,8 +186,30 @@ fn a_released_inventory_lacks_only_what_its_target_chose() {
     let text = include_str!("../../../tests/released/stored/80f090ea/inventory.json");
     let twin = Twin::of(OriginalCluster::parse("prod", text).unwrap());
     let expected = "not copied (they may need other machines, files or privileges): client.max_dynamic_port, \
-                    client.min_dynamic_port\nnot copied (the twin has its own): client.options.driver.allowlist";
+                    client.min_dynamic_port\nnot copied (the twin has its own): client.options.driver.allowlist, \
+                    node.Drivers.docker";
     assert_eq!(notes(&twin), expected);
+}
+
+#[test]
+fn a_server_with_a_node_also_gives_a_client_of_that_size() {
+    let capacity = json!({ "cpu_mhz": 9000, "memory_mb": 700, "reserved_cpu_mhz": 0, "reserved_memory_mb": 200 });
+    let node = json!({ "names": ["s"], "settings": { "node.Drivers.docker.Healthy": true } });
+    let file = json!({
+        "agents": [{ "name": "s", "role": "server" }],
+        "engine": { "version": "1.11.3" },
+        "configuration": { "agents": [] },
+        "inventory": { "cluster": {}, "machines": { "agents": [node] }, "not_read": {}, "capacity": { "s": capacity } },
+    });
+    let twin = Twin::of(OriginalCluster::parse("prod", &file.to_string()).unwrap());
+    assert_eq!(twin.original.groups[0].memory_mb, Some(500));
+
+    let expected = json!({
+        "client.cpu_total_compute": "9000",
+        "client.memory_total_mb": "700",
+        "client.reserved.memory": "200",
+    });
+    assert_eq!(settings_of(&twin, &spec_for(&twin), "client-1"), expected);
 }
 
 #[test]

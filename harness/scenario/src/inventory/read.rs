@@ -8,6 +8,7 @@ use rehearse_nomad::client::{ReadOnlyApi, segment};
 use rehearse_nomad::readable::{AGENTS_AT_ONCE, ListedAgent, NodeId, ReadOnlyCluster};
 use rehearse_nomad::setting::ValueStorage;
 use rehearse_nomad::target::Target;
+use rehearse_nomad::twin::NodeCapacity;
 use serde_json::{Value, json};
 use tokio::sync::Semaphore;
 
@@ -72,7 +73,7 @@ impl Inventory {
             .collect()
             .await;
         answers.sort_by_key(|(index, _)| *index);
-        let (known, rest, nodes): (_, _, Vec<_>) =
+        let (known, rest, nodes, capacities): (_, _, Vec<_>, Vec<_>) =
             answers.into_iter().map(|(_, answers)| answers).collect();
         let mut details = None;
         if !outline.engine.simulated {
@@ -81,7 +82,11 @@ impl Inventory {
                 .into_iter()
                 .flatten()
                 .chain(down.map(CountedNode::down));
+            let capacities = outline.agents.iter().zip(capacities);
             details = Some(InventoryDetails {
+                capacity: capacities
+                    .filter_map(|(agent, capacity)| Some((agent.name.clone(), capacity?)))
+                    .collect(),
                 machines: by_agent(&outline.agents, rest),
                 down: outline.down.iter().map(|node| node.name.clone()).collect(),
                 nodes: NodeGroupStates::count(nodes),
@@ -111,11 +116,11 @@ async fn read_agent(
     index: usize,
     servers: &Semaphore,
     storage: ValueStorage,
-) -> (Answer, Answer, Option<CountedNode>) {
+) -> (Answer, Answer, Option<CountedNode>, Option<NodeCapacity>) {
     let own = cluster.agent_self(index).await;
     let known = known_keys(&own);
     if cluster.outline().engine.simulated {
-        return (known, Ok(Default::default()), None);
+        return (known, Ok(Default::default()), None, None);
     }
     let config = match own {
         Ok(mut own) if known.is_ok() => own["config"].take(),
@@ -129,8 +134,9 @@ async fn read_agent(
         .ok()
         .filter(|node| node.is_object())
         .map(CountedNode::of);
+    let capacity = node.as_ref().ok().and_then(NodeCapacity::of);
     let rest = node.map(|node| (of_machine(config, node, storage), Vec::new()));
-    (known, rest, counted)
+    (known, rest, counted, capacity)
 }
 
 fn known_keys(response: &Result<Value, String>) -> Answer {

@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 
 use rehearse_nomad::readable::MachinesWithoutAgent;
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::twin::NodeCapacity;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -25,6 +27,9 @@ pub(crate) struct InventoryDetails {
     /// Earlier releases did not store them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub nodes: Vec<NodeGroupStates>,
+    /// For a twin. It is never compared.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub capacity: BTreeMap<AgentName, NodeCapacity>,
     /// `None` unless the machines were listed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub without_agent: Option<Vec<MachinesWithoutAgent>>,
