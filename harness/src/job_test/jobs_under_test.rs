@@ -8,7 +8,7 @@ use rehearse_nomad::client::Api;
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::secrets::RunSecrets;
-use rehearse_nomad::spec::Pull;
+use rehearse_nomad::spec::{Pull, Role};
 use rehearse_nomad::spelling::suggest;
 use rehearse_nomad::target::Target;
 use rehearse_scenario::job::adapt::{FittedJob, JobProfile, Substitute};
@@ -256,6 +256,10 @@ impl JobsUnderTest {
             for job in versions.filter_map(|job| job.file.to_json()) {
                 let production = &self.files.given.production;
                 production.ask_for_clients(&job, least, twin);
+            }
+            if is_change && twin.has_needs() && request.fixed_count(Role::Client).is_none() {
+                // Otherwise, other groups would fill up for scenarios that do not run.
+                request.spec.clients = 1;
             }
             request.fit_to_twin();
         }

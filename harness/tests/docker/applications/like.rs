@@ -5,7 +5,7 @@ use serde_json::json;
 use super::assert_line;
 use super::folders::add;
 use super::mistakes::{Change, SINGLE};
-use super::results::{SIMULATED, commit, job_test};
+use super::results::{SIMULATED, commit};
 use crate::Sandbox;
 
 crate::tests! {
@@ -31,10 +31,18 @@ fn write_inventory(sandbox: &Sandbox) {
     std::fs::write(folder.join("inventory.json"), inventory.to_string()).unwrap();
 }
 
+/// Returns the exit code and all output. No option names a number of clients.
+async fn test_change(sandbox: &Sandbox) -> (i32, String) {
+    let mut command = sandbox.rehearse();
+    command.args(["job", "test", "jobs", "--like=prod", "--since=HEAD"]);
+    command.args(SIMULATED).current_dir(sandbox.folder.path());
+    let (code, out, err) = sandbox.texts(command).await;
+    (code, out + &err)
+}
+
 async fn a_job_that_no_real_node_takes_fails_unless_it_did_before() {
     let sandbox = Sandbox::without_docker().await;
     write_inventory(&sandbox);
-    let options = [&SIMULATED[..], &["--like=prod", "--since=HEAD"]].concat();
     let write_job = |resources: &str| {
         let resources = format!("resources {{ {resources} }}");
         add(&sandbox, "web", &[SINGLE, IN_EU, ("# more", &resources)]);
@@ -43,7 +51,7 @@ async fn a_job_that_no_real_node_takes_fails_unless_it_did_before() {
     commit(&sandbox);
 
     write_job("memory = 1100");
-    let (code, text) = job_test(&sandbox, &options).await;
+    let (code, text) = test_change(&sandbox).await;
     assert_eq!(code, 30, "{text}");
     assert_line(
         &text,
@@ -59,7 +67,7 @@ async fn a_job_that_no_real_node_takes_fails_unless_it_did_before() {
 
     commit(&sandbox);
     write_job("memory = 1200");
-    let (code, text) = job_test(&sandbox, &options).await;
+    let (code, text) = test_change(&sandbox).await;
     assert_eq!(code, 0, "{text}");
     assert_line(&text, &["before the change: it stopped in the same way"]);
 }

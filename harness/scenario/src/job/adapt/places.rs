@@ -254,7 +254,7 @@ fn limit_count(
         return;
     }
     if changes.is_known(&Assumption::Clients(wanted)) {
-        nodes -= keep_clients_for_canaries(group, wanted, nodes);
+        nodes -= keep_clients_for_canaries(group, nodes, changes);
     }
     // A group can also get a static port by a change of its network.
     let is_written = is_apart
@@ -283,13 +283,24 @@ fn limit_count(
 
 /// Returns how many clients must stay free, because production has nodes for the canaries. Reduces those to half of the
 /// clients if not all instances fit here.
-fn keep_clients_for_canaries(group: &mut Value, count: u64, clients: u64) -> u64 {
+fn keep_clients_for_canaries(group: &mut Value, clients: u64, changes: &mut Changes) -> u64 {
+    let count = group["Count"].as_u64().unwrap_or(1);
     let wanted = group["Update"]["Canary"].as_u64().unwrap_or(0);
-    if wanted == 0 || clients < 2 || count.saturating_add(wanted) <= clients {
+    if wanted == 0 || count.saturating_add(wanted) <= clients {
         return 0;
     }
+
     let kept = wanted.min(clients / 2);
     group["Update"]["Canary"] = json!(kept);
+    if kept == 0 {
+        // Nomad rejects it without a canary.
+        group["Update"]["AutoPromote"] = json!(false);
+        let what = "`canary`: left out, because only one client can run this group";
+        changes.harmless(text(group, "Name"), what);
+        for owner in ["", text(group, "Name")] {
+            changes.leave_out(JobSettingPath::new(owner, "update.canary"), None, what);
+        }
+    }
     kept
 }
 

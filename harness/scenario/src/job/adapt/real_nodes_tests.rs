@@ -267,11 +267,21 @@ fn a_group_runs_on_the_clients_that_have_its_volume() {
 }
 
 #[test]
-fn a_canary_that_has_a_node_in_production_gets_a_client() {
+fn a_canary_that_has_a_node_in_production_does_not_wait_for_a_client() {
     let text = format!("count = 3\n{STATIC_PORT}{CANARY}");
     let job = fitted("# group", &text, &cluster(&inventory()));
     assert_eq!(objections(&job), [""; 0]);
     assert_eq!(job.job["TaskGroups"][0]["Count"], 2);
+
+    let mut features = cluster(&inventory());
+    features.production.facts.push("instances=2".to_owned());
+    let job = fitted(
+        "# group",
+        &format!("{VOLUME}{STATIC_PORT}{CANARY}"),
+        &features,
+    );
+    assert_eq!(objections(&job), [""; 0]);
+    assert_eq!(job.job["TaskGroups"][0]["Update"]["Canary"], 0);
 }
 
 #[test]
