@@ -4,7 +4,10 @@
 # that has the daemon's socket and its own network. It prints the medians.
 # It also prints the memory that `rehearse` and an agent use, and the progress of the median `up`. Needs Linux and curl.
 #
-#   ci/bench-up.sh [--nomad-binary PATH] [--rounds N]      by default, simulated agents and 10 rounds
+#   ci/bench-up.sh [--nomad-binary PATH] [--rounds N] [--only twin]    by default, simulated agents and 10 rounds
+#
+# It then compares a twin of 1,000 nodes in three groups (`--like`) with a plain `up` of as many agents. `--only twin`
+# leaves out the rest.
 #
 # To measure a program that is already built, set PROGRAM to its path.
 set -euo pipefail
@@ -12,7 +15,7 @@ cd "$(dirname "$0")/.."
 . ci/lib/container.sh
 export CHECKPOINT_DISABLE=1
 
-options=(--engine simulator) mounts=() rounds=10
+options=(--engine simulator) mounts=() rounds=10 only=
 while [ $# -gt 0 ]; do
   case $1 in
     --nomad-binary)
@@ -21,7 +24,8 @@ while [ $# -gt 0 ]; do
       mounts=("$(realpath "${nomad%/*}/..")") # with its libraries
       ;;
     --rounds) rounds=$2 ;;
-    *) echo "usage: $0 [--nomad-binary PATH] [--rounds N]" >&2; exit 2 ;;
+    --only) only=$2 ;;
+    *) echo "usage: $0 [--nomad-binary PATH] [--rounds N] [--only twin]" >&2; exit 2 ;;
   esac
   shift 2
 done
@@ -62,7 +66,7 @@ median() {
 }
 
 up() {
-  "$PROGRAM" up "$name" --pull never "${options[@]}" --target "$1"
+  "$PROGRAM" up "$name" --pull never "${options[@]}" --target "$@"
 }
 
 # Measures inside the container, without the time of `docker exec`. $1: the file for the milliseconds.
@@ -94,6 +98,27 @@ memory_of_agents() {
     docker top "$id" -o pid,rss | awk 'NR > 1 { print $2 }' | sort -n | tail -n 1
   done
 }
+
+compare_twin() {
+  measure first up docker
+  measure first "$PROGRAM" inventory "$name" --report "$scratch/original"
+  measure first "$PROGRAM" down "$name"
+  python3 ci/lib/grow_inventory.py "$scratch/original/inventory.json" 1000
+  for _ in $(seq "$rounds"); do
+    measure twin up docker --like "$scratch/original"
+    grep -q '9 clients for its 1000' "$scratch/log"
+    measure first "$PROGRAM" down "$name"
+    measure plain up docker --clients 9
+    measure first "$PROGRAM" down "$name"
+  done
+  awk -v twin="$(median twin)" -v plain="$(median plain)" \
+    'BEGIN { printf "a twin takes %.2f times a plain up: %d ms and %d ms\n", twin / plain, twin, plain }'
+}
+
+if [ "$only" = twin ]; then
+  compare_twin
+  exit
+fi
 
 measure first up docker
 image=$(docker inspect --format '{{.Image}}' "rehearse-$name-server-1")
@@ -132,3 +157,5 @@ printf '%-22s %6s ms\n' up "$(median up)" 'up, from a container' "$(median conta
   down "$(median down)" 'down, as processes' "$(median down-processes)"
 printf 'memory: rehearse %s KiB, an agent %s KiB\n\n' "$peak" "$(median memory)"
 cat "$scratch/log-$(median up)"
+echo
+compare_twin
