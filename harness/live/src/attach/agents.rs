@@ -54,6 +54,9 @@ pub(super) struct LiveAgentInfo {
     /// Whether gossip lists this server as failed.
     #[serde(skip)]
     pub(super) has_failed: bool,
+    /// Whether this client shares its address with a server that is another agent. Only an inventory lists it so.
+    #[serde(skip)]
+    pub(super) is_beside_server: bool,
     /// Why no request may go to it. A run lists no such agent.
     #[serde(skip)]
     pub(super) why_not_called: Option<String>,
@@ -97,6 +100,21 @@ impl LiveAgents {
         }
     }
 
+    /// Like [`Self::add_client`], but tells apart two agents with one address. For a run they are one, because a fault of
+    /// their machine hits both.
+    pub(super) fn add_client_for_inventory(&mut self, mut client: LiveAgentInfo) {
+        let servers = self.agents.iter();
+        let mut servers = servers.take_while(|agent| agent.role == Role::Server);
+        client.is_beside_server = servers.any(|server| {
+            server.address == client.address && server.nomad_name != client.nomad_name
+        });
+        if client.is_beside_server {
+            self.agents.push(client);
+        } else {
+            self.add_client(client);
+        }
+    }
+
     /// Finds the machine of each agent. A client without one is left out and returned, and a server without one is an error.
     pub(super) fn match_with(
         &mut self,
@@ -113,7 +131,7 @@ impl LiveAgents {
                     "the node `{name}` has the address of `{}`, but runs on another machine, so this is another cluster",
                     machine.id
                 ),
-                [machine] if taken.insert(&machine.id) => {
+                [machine] if agent.is_beside_server || taken.insert(&machine.id) => {
                     agent.runs_on(machine);
                     self.agents.push(agent);
                     continue;
@@ -293,6 +311,7 @@ impl LiveAgentInfo {
             version: String::new(),
             arch: None,
             has_failed: false,
+            is_beside_server: false,
             why_not_called: None,
             node: None,
         }
@@ -487,6 +506,24 @@ pub(super) mod tests {
         let listed = listed(&mut live_agents, Names::new(), &[1, 2, 4, 5, 9]);
         assert_eq!(listed, ["server-1 i-1", "client-3 i-5"]);
         assert_eq!(live_agents.left_out.len(), 3);
+    }
+
+    #[test]
+    fn an_inventory_tells_a_server_from_another_agent_on_its_machine() {
+        for (node_name, expected) in [
+            ("boss", &["server-1"][..]),
+            ("worker", &["server-1", "client-1"]),
+        ] {
+            let mut live_agents = roster(0);
+            live_agents.add_client_for_inventory(LiveAgentInfo {
+                node: Some(NodeFacts::default()),
+                ..LiveAgentInfo::new(node_name, Role::Client, [10, 0, 0, 1].into())
+            });
+            live_agents.match_with(&[machine(1)]).unwrap();
+            live_agents.name_every_agent(Names::new());
+            let names = live_agents.agents.iter().map(|agent| agent.name.as_str());
+            assert_eq!(Vec::from_iter(names), expected);
+        }
     }
 
     #[test]

@@ -65,7 +65,11 @@ impl LiveAgents {
             .map(|stub| read_client(api, stub, intent))
             .buffered(ReadOnlyApi::AT_ONCE);
         while let Some(client) = clients.next().await {
-            live_agents.add_client(client?);
+            if intent == Intent::Read {
+                live_agents.add_client_for_inventory(client?);
+            } else {
+                live_agents.add_client(client?);
+            }
         }
         Ok(live_agents)
     }
