@@ -64,6 +64,7 @@ const SESSIONS: &[&[&str]] = &[
         "docs/reports.md",
         "docs/comparing.md",
         "docs/inventory.md",
+        "docs/twin.md",
         "docs/conformance.md",
         "docs/s390x.md",
         "docs/platforms.md",
