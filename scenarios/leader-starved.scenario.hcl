@@ -46,8 +46,14 @@ scenario "leader-starved" {
     within      = "60s"
     measured_as = "new_leader_ms"
   }
+
+  # Without pre-vote (hashicorp/raft 1.7), the slow server also forces an election whenever it misses the new
+  # leader's heartbeats. So the leader may change again, but there must be one afterwards.
+  hold {
+    lasting = "10s"
+  }
   expect "leader" {
-    throughout = "10s"
+    within = "60s"
   }
   heal "starve" {}
   expect "voters" {
