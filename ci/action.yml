@@ -1,4 +1,4 @@
-# docs/in-ci.md has a workflow that uses this action.
+# docs/pull-requests.md and docs/in-ci.md have workflows that use this action.
 name: rehearse
 description: Installs rehearse, and tests your jobs, or lists, runs or merges the cells of your matrix.hcl
 inputs:

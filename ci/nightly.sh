@@ -25,7 +25,7 @@
 #   versions             the tests that compare versions of Nomad: known bugs, and upgrades of snapshots
 #   vault-VERSION        the scenarios for Vault, on this version
 #   packages             `cargo package`; installs the command from the packages and from git, and runs it
-#   recipes              builds a release archive, and runs the recipes of docs/in-ci.md in a clean Debian; needs root
+#   recipes              builds a release archive, and runs the recipes of the manual in a clean Debian; needs root
 #   live                 on the test machines: every scenario that can run there, and the loss of the run; needs root
 #   library              a copy of examples/cargo-test outside the workspace: on simulated agents, on real Nomad, also
 #                        from a container, and its shared tests 20 times under each runner

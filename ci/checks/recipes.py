@@ -1,4 +1,4 @@
-"""Runs the shell steps of the recipes in docs/in-ci.md. recipes.sh starts it in a clean machine.
+"""Runs the shell steps of the manual's recipes for CI. recipes.sh starts it in a clean machine.
 
 Other people's actions do not run: checkouts and artifacts are copies of folders, as are the entries of the releases
 cache, and QEMU is set up already. Nomad is not downloaded, but given as a binary.
@@ -57,8 +57,8 @@ def expand(text: Any, context: Fields) -> str:
     return re.sub(r"\$\{\{ (.*?) \}\}", evaluate, str(text))
 
 
-def recipe(heading: str, language: str) -> str:
-    section = (GIVEN / "docs/in-ci.md").read_text().split(f"## {heading}\n")[1]
+def recipe(heading: str, language: str, page: str = "in-ci.md") -> str:
+    section = (GIVEN / "docs" / page).read_text().split(f"## {heading}\n")[1]
     return section.split(f"```{language}\n")[1].split("```")[0]
 
 
@@ -215,7 +215,7 @@ def action() -> None:
     (build.folder / "fake").mkdir()
     (build.folder / "fake/rehearse").write_text(FAKE_REHEARSE)
     build.run("chmod +x fake/rehearse && tar -czf fake.tar.gz fake && sha256sum fake.tar.gz >fake.tar.gz.sha256")
-    workflow = yaml.safe_load(recipe("Rehearse a pull request", "yaml"))
+    workflow = yaml.safe_load(recipe("Add the workflow", "yaml", "pull-requests.md"))
     for triggers in [workflow[True], yaml.safe_load(recipe("GitHub Actions", "yaml"))[True]]:  # YAML reads `on` as true
         assert "merge_group" in triggers, triggers
     test = workflow["jobs"]["rehearse"]["steps"]

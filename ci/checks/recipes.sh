@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the recipes of docs/in-ci.md on examples/matrix, in a clean Debian that has a release archive, but no Rust and
+# Runs the recipes of the manual on examples/matrix, in a clean Debian that has a release archive, but no Rust and
 # no source. Then runs the set-up of our own workflows there. Needs root on amd64, Docker, micromamba, and the
 # archive of `ci/release.sh amd64`.
 #
@@ -22,7 +22,7 @@ debian_bootstrap "$work/runner.tar" --include=python3-{pytest,venv,yaml} \
 docker import "$work/runner.tar" "$image" >/dev/null
 rm "$work/runner.tar"
 
-cp -r --parents Cargo.toml ci .github docs/in-ci.md examples/matrix "$work"
+cp -r --parents Cargo.toml ci .github docs examples/matrix "$work"
 git archive HEAD >"$work/checkout.tar"
 cp "target/release-archives/rehearse-$version-linux-amd64.tar.gz"{,.sha256} "$work"
 install -D "$(command -v micromamba)" "$work/micromamba/micromamba"

@@ -36,8 +36,8 @@ const WITHOUT_PROXY: &str = r#"export no_proxy="${no_proxy:-$NO_PROXY}" NO_PROXY
 
 pub(super) const FORM: StepSyntax = StepSyntax {
     name: "check",
-    about: "runs a command on your machine, like [`--check`](your-jobs.md#your-own-test), and fails unless it exits \
-            with 0. It needs `rehearse run --allow-commands`",
+    about: "runs a command on your machine, like [`--check`](job-test-reference.md#your-own-test), and fails \
+            unless it exits with 0. It needs `rehearse run --allow-commands`",
     args: &[
         ArgumentSyntax::required("command", ArgumentType::Text, "the command, for `sh`"),
         ArgumentSyntax::optional(
