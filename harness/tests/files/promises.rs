@@ -1,4 +1,4 @@
-//! Each promise at the top of `docs/aws-live.md` names its tests in a comment, and these exist.
+//! Each promise about live runs in `docs/aws-reference.md` names its tests in a comment, and these exist.
 
 use std::path::Path;
 
@@ -24,8 +24,12 @@ fn each_promise_about_live_clusters_has_a_test() {
             sources += &std::fs::read_to_string(path.unwrap()).unwrap();
         }
     }
-    let page = std::fs::read_to_string(harness.join("../docs/aws-live.md")).unwrap();
-    let section = page.split("\n## ").nth(1).unwrap().lines();
+    let page = std::fs::read_to_string(harness.join("../docs/aws-reference.md")).unwrap();
+    let section = page
+        .lines()
+        .skip_while(|line| *line != "### What a run can and cannot harm")
+        .skip(1)
+        .take_while(|line| !line.starts_with('#'));
     let promises = Vec::from_iter(
         section.filter(|line| line.starts_with(['-', '*']) && !line.ends_with(":**")),
     );

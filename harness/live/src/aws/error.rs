@@ -169,7 +169,7 @@ impl AwsError {
             }
             "OptInRequired" => format!("the region `{region}` is not enabled for the account"),
             "UnauthorizedOperation" | "AccessDenied" | "AccessDeniedException" => format!(
-                "the identity needs the permission `{}:{action}`: docs/aws-live.md has a policy",
+                "the identity needs the permission `{}:{action}`: docs/aws-reference.md has a policy",
                 service.word()
             ),
             "IncorrectInstanceState" | "IncorrectState" => {
