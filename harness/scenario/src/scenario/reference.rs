@@ -10,10 +10,118 @@ use crate::probe::probe_words;
 use crate::step::{ArgumentDependency, BlockLabelKind, FORMS, StepSyntax};
 use crate::workload::WORKLOADS;
 
+/// A row of the index.
+struct Topic {
+    title: &'static str,
+    steps: &'static [&'static str],
+    probes: &'static [&'static str],
+}
+
+/// All steps and probes, in the order of the reference.
+const TOPICS: &[Topic] = &[
+    Topic {
+        title: "Check and wait",
+        steps: &["expect", "hold", "call", "exec", "check"],
+        probes: &["log"],
+    },
+    Topic {
+        title: "Faults",
+        steps: &["inject", "heal", "restart", "signal", "skip_time"],
+        probes: &[],
+    },
+    Topic {
+        title: "Measurements",
+        steps: &["start", "stop", "measure"],
+        probes: &[],
+    },
+    Topic {
+        title: "Structure",
+        steps: &["cluster", "parallel", "for_each", "region"],
+        probes: &[],
+    },
+    Topic {
+        title: "Jobs",
+        steps: &[
+            "submit",
+            "scale",
+            "stop_job",
+            "dispatch",
+            "force_periodic",
+            "put_variable",
+            "sample_job",
+        ],
+        probes: &[
+            "allocations",
+            "same_allocations",
+            "failed_allocations",
+            "completed",
+            "placement",
+            "settled",
+        ],
+    },
+    Topic {
+        title: "Deployments",
+        steps: &["promote", "pause_deployment", "revert"],
+        probes: &["deployment", "canaries", "version"],
+    },
+    Topic {
+        title: "Tasks and services",
+        steps: &[],
+        probes: &[
+            "service",
+            "registered",
+            "task_event",
+            "task_output",
+            "client_tasks",
+        ],
+    },
+    Topic {
+        title: "Clients",
+        steps: &["drain", "add_client", "wait_for_heartbeats"],
+        probes: &["nodes", "node", "drained"],
+    },
+    Topic {
+        title: "Servers",
+        steps: &[
+            "transfer_leadership",
+            "add_server",
+            "remove_server",
+            "replace",
+            "readdress",
+            "recover_peers",
+            "snapshot",
+            "restore",
+        ],
+        probes: &["leader", "no_leader", "voters", "members"],
+    },
+    Topic {
+        title: "Upgrades",
+        steps: &["upgrade", "downgrade", "before_upgrade", "after_upgrade"],
+        probes: &["versions"],
+    },
+    Topic {
+        title: "Settings and keys",
+        steps: &[
+            "configure",
+            "rotate_certificate",
+            "rotate_authority",
+            "rotate_gossip_key",
+            "rotate_root_key",
+        ],
+        probes: &[],
+    },
+    Topic {
+        title: "Consul and Vault",
+        steps: &["secret"],
+        probes: &["consul_leader", "consul_services"],
+    },
+];
+
 /// Returns the reference in Markdown.
 #[must_use]
 pub fn reference() -> String {
     let mut text = String::new();
+    write_index(&mut text);
     write_steps(&mut text);
     write_probes(&mut text);
     write_faults(&mut text);
@@ -28,9 +136,43 @@ pub fn reference() -> String {
     text
 }
 
+fn write_index(text: &mut String) {
+    text.push_str("## Index\n\n| Topic | Steps | Probes |\n|---|---|---|\n");
+    for topic in TOPICS {
+        let forms = topic.steps.iter().filter_map(|name| find_step(name));
+        let steps = Vec::from_iter(forms.map(|form| link(form.name, &heading(form))));
+        let probes = Vec::from_iter(topic.probes.iter().map(|name| link(name, name)));
+        text.push_str(&format!(
+            "| {} | {} | {} |\n",
+            topic.title,
+            steps.join(", "),
+            probes.join(", ")
+        ));
+    }
+    text.push('\n');
+}
+
+fn find_step(name: &str) -> Option<&'static StepSyntax> {
+    FORMS.iter().find(|form| form.name == name)
+}
+
+/// Returns a link to a heading on the same page.
+fn link(name: &str, heading: &str) -> String {
+    let anchor = heading.to_lowercase().replace('"', "").replace(' ', "-");
+    format!("[`{name}`](#{anchor})")
+}
+
+fn indexed_steps() -> impl Iterator<Item = &'static str> {
+    TOPICS.iter().flat_map(|topic| topic.steps).copied()
+}
+
+fn indexed_probes() -> impl Iterator<Item = &'static str> {
+    TOPICS.iter().flat_map(|topic| topic.probes).copied()
+}
+
 fn write_steps(text: &mut String) {
     text.push_str("## Steps\n\n");
-    for form in FORMS {
+    for form in indexed_steps().filter_map(find_step) {
         write_heading(text, &heading(form), form.about);
         text.push_str(&format!("```hcl\n{}\n```\n\n", form.example));
         write_arguments(text, form.args);
@@ -60,7 +202,9 @@ fn heading(form: &StepSyntax) -> String {
 
 fn write_probes(text: &mut String) {
     text.push_str("## Probes\n\nWhat `expect` can check.\n\n");
-    for word in probe_words() {
+    let mut words = Vec::from_iter(probe_words());
+    words.sort_by_key(|word| indexed_probes().position(|name| name == word.name));
+    for word in words {
         write_heading(text, word.name, word.about);
         write_arguments(text, word.args);
     }
@@ -150,5 +294,30 @@ fn capitalized(text: &str) -> String {
     match chars.next() {
         Some(first) => format!("{}{}", first.to_uppercase(), chars.as_str()),
         None => String::new(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn sorted(names: impl IntoIterator<Item = &'static str>) -> Vec<&'static str> {
+        let mut names = Vec::from_iter(names);
+        names.sort_unstable();
+        names
+    }
+
+    #[test]
+    fn each_step_has_one_topic() {
+        let steps = FORMS.iter().map(|form| form.name);
+        assert_eq!(sorted(indexed_steps()), sorted(steps));
+    }
+
+    #[test]
+    fn each_probe_has_one_topic() {
+        let mut probes = Vec::from_iter(probe_words().map(|word| word.name));
+        // This probe exists only in tests.
+        probes.retain(|name| *name != "test_log");
+        assert_eq!(sorted(indexed_probes()), sorted(probes));
     }
 }

@@ -27,7 +27,7 @@ const INTERVAL: Duration = Duration::from_millis(200);
 pub(super) const FORM: StepSyntax = StepSyntax {
     name: "configure",
     about: "gives agents other settings, or moves them to a second CA. Their tasks keep running. \
-            This cannot be undone, so it is skipped with `--on`",
+            This cannot be undone, so it is skipped with `--cluster`",
     args: &[
         ArgumentSyntax::required("on", ArgumentType::Agents, "which agents, all at once"),
         ArgumentSyntax::optional(

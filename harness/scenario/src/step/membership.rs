@@ -37,7 +37,7 @@ pub(super) const ADD_CLIENT: StepSyntax = StepSyntax {
 pub(super) const ADD_SERVER: StepSyntax = StepSyntax {
     name: "add_server",
     about: "starts one more server of real Nomad, up to `server-9`. The files of other agents do not name it. \
-            It is skipped with `--on`",
+            It is skipped with `--cluster`",
     example: "add_server {}",
     build: |statement| {
         Step::carrying(AddedStep::AddAgent(NewAgent::of(
@@ -51,7 +51,7 @@ pub(super) const ADD_SERVER: StepSyntax = StepSyntax {
 pub(super) const REMOVE_SERVER: StepSyntax = StepSyntax {
     name: "remove_server",
     about: "stops servers of real Nomad with SIGTERM for good, as when their machines are terminated. Later steps leave \
-            them out. It is skipped with `--on`",
+            them out. It is skipped with `--cluster`",
     args: &[ArgumentSyntax::required(
         "on",
         ArgumentType::Agents,
