@@ -100,7 +100,7 @@ class Job:
         (self.folder / "matrix.hcl").write_text(text)
 
     def install(self) -> None:
-        self.run(f"cp {release_archive()}* .\n" + recipe("Install", "sh"))
+        self.run(f"cp {release_archive()}* .\n" + recipe("From an archive", "sh", "install.md"))
         self.add_to_path(Path.home() / ".local/bin")
 
     def releases(self) -> Path:
