@@ -1,5 +1,5 @@
-//! The agents on which the commands in the documentation run: simulated ones, whose output the documentation shows,
-//! or real Nomad.
+//! The agents on which the commands in the documentation run: real Nomad, whose output the documentation shows, or
+//! simulated ones.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -84,24 +84,18 @@ impl Agents {
         lines.filter(|line| !is_note(line)).collect()
     }
 
-    /// Returns patterns for text in the documentation that real Nomad prints differently, with their replacements.
+    /// Returns patterns for the engine's names in the documentation, with the names that these agents have.
     pub fn replacements(&self) -> Vec<(Regex, String)> {
-        // The README shows real Nomad.
-        const IN_README: &str = r"s  Nomad [0-9.]+ \(binary\)";
-        let Self::Nomad { version, .. } = self else {
-            return vec![(
-                Regex::new(IN_README).unwrap(),
-                "s SIMULATED agent …".to_owned(),
-            )];
+        let (long_name, short_name) = match self {
+            Self::Simulated { .. } => ("SIMULATED agent …".to_owned(), "SIMULATED …".to_owned()),
+            Self::Nomad { version, .. } => (
+                format!("Nomad {version} (binary)"),
+                format!("nomad {version}"),
+            ),
         };
         let pairs = [
-            (IN_README, format!("s Nomad {version} (binary)")),
-            (
-                r"SIMULATED agent \(follows Nomad [0-9.]+\)",
-                format!("Nomad {version} (binary)"),
-            ),
-            (r"^SIMULATED [0-9.]+", format!("nomad {version}")),
-            (r" \(SIMULATED: [^)]*\)", String::new()),
+            (r"Nomad [0-9.]+ \(binary\)", long_name),
+            (r"^nomad [0-9.]+", short_name),
         ];
         pairs
             .map(|(pattern, by)| (Regex::new(pattern).expect("a constant"), by))

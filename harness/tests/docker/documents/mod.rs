@@ -50,10 +50,13 @@ const SESSIONS: &[&[&str]] = &[
         "docs/nomad-101/8-to-aws.md",
     ],
     &[
+        "docs/install.md",
         "docs/clusters.md",
         "docs/without-docker.md",
         "docs/jobs.md",
         "docs/your-jobs.md",
+        "docs/pull-requests.md",
+        "docs/job-test-reference.md",
         "docs/consul-vault.md",
         "docs/upgrades.md",
         "docs/writing-scenarios.md",
@@ -63,17 +66,20 @@ const SESSIONS: &[&[&str]] = &[
         "docs/in-ci.md",
         "docs/reports.md",
         "docs/comparing.md",
-        "docs/inventory.md",
         "docs/twin.md",
         "docs/conformance.md",
         "docs/s390x.md",
         "docs/platforms.md",
-        "docs/troubleshooting.md",
         "CONTRIBUTING.md",
         // Last, because it changes the environment for later commands.
         "docs/configuration.md",
     ],
-    &["docs/aws-check.md", "docs/aws-local.md", "docs/aws-live.md"],
+    &[
+        "docs/aws-check.md",
+        "docs/aws-local.md",
+        "docs/drift.md",
+        "docs/aws-live.md",
+    ],
 ];
 
 /// Documents that are about simulated agents. Their commands do not run on real Nomad.
@@ -333,15 +339,15 @@ async fn wrong_output_in_a_document_is_found() {
     assert!(results.wrong[1].contains("exit code 1, expected 0"));
 }
 
-/// Planted errors on real Nomad: another version, a simulated agent, a line that is not printed, and a wrong exit
+/// Planted errors on real Nomad: another engine, a simulated agent, a line that is not printed, and a wrong exit
 /// code.
 async fn wrong_output_in_a_document_is_found_on_nomad_itself() {
     let (sandbox, agents) = (Sandbox::new().await, Agents::nomad());
     let prefix = format!("docs{}", std::process::id());
     let terminal = Terminal::new(sandbox.folder.path(), &prefix, agents);
     let lies = "```console\n$ rehearse up --servers 1 --clients 1\n\
-                engine: SIMULATED agent (follows Nomad 2.0.5) for amd64: requested\n…\n\
-                $ rehearse status\ncluster `default`: Nomad 0.0.1 (binary)\n…\n\
+                engine: Nomad 1.11.3 (binary) for amd64: requested\n…\n\
+                $ rehearse status\ncluster `default`: Nomad 0.0.1 (release)\n…\n\
                 $ rehearse status\n…\nleader server-2.global; 1 voter;…\n…\n$ echo SIMULATED\n```\n\
                 <!-- run: ends with 3 -->\n```sh\nrehearse down\n```\n<!-- run: from 99.0 -->\n```sh\nfalse\n```\n";
     let mut results = Results::default();
@@ -350,7 +356,7 @@ async fn wrong_output_in_a_document_is_found_on_nomad_itself() {
     assert_eq!((results.run, results.compared), (5, 3), "{results:?}");
     assert_eq!(results.not_run["Nomad 99.0 or later"], 1);
     let wrong = [
-        "lies:5: rehearse status\n  in the document, but not printed: `cluster `default`: Nomad 0.0.1 (binary)`",
+        "lies:5: rehearse status\n  in the document, but not printed: `cluster `default`: Nomad 0.0.1 (release)`",
         "lies:8: rehearse status\n  in the document, but not printed: `leader server-2.global; 1 voter;…`",
         "lies:12: echo SIMULATED\n  prints SIMULATED, but the agents are real Nomad",
         "lies:16: rehearse down\n  exit code 0, expected 3",

@@ -25,6 +25,8 @@ const VOLATILE: &[(&str, &str)] = &[
     (r"(^|[^.\d])\d+\.\d+( |$)", "${1}N$2"),
     (r", at time scale \d+", ""),
     (r"\b(amd64|arm64|s390x)\b", "ARCH"),
+    // The mark of simulated agents after a result.
+    (r" \(SIMULATED(: [^)]*)?\)", ""),
     // These lines appear only the first time, or on a busy machine.
     (r"^making image .*", ""),
     (r"^.* this machine was busy with other work: .*$", ""),
@@ -35,7 +37,7 @@ const VOLATILE: &[(&str, &str)] = &[
 /// The comparison for one command.
 pub struct Comparison {
     volatile: Vec<(Regex, &'static str)>,
-    /// Replacements for text that real Nomad prints differently.
+    /// Replacements for text that depends on the agents.
     replacements: Vec<(Regex, String)>,
 }
 
