@@ -293,7 +293,7 @@ fn every_fixture_belongs_to_a_rule() {
 }
 
 fn the_number_of_rules_in_the_documentation_is_right() {
-    let printed = format!("against {} rules", lint::rules().count());
+    let printed = format!("with {} rules", lint::rules().count());
     let text = std::fs::read_to_string("../README.md").unwrap();
     assert!(text.contains(&printed), "expected `{printed}`");
 }
