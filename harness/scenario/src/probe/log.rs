@@ -116,14 +116,17 @@ impl Probe for Log {
 /// Returns when the line at this position was logged. One without a time gets that of the next one.
 pub(super) fn time_at(log: &str, position: usize) -> SystemTime {
     let start = log[..position].rfind('\n').map_or(0, |end| end + 1);
-    let time = TIME.captures(&log[start..]).and_then(|parts| {
-        let zone = match (parts.get(2), parts.get(3)) {
-            (Some(hours), Some(minutes)) => format!("{}:{}", hours.as_str(), minutes.as_str()),
-            _ => "Z".to_owned(),
-        };
-        OffsetDateTime::parse(&format!("{}{zone}", &parts[1]), &Rfc3339).ok()
-    });
-    time.map_or_else(SystemTime::now, SystemTime::from)
+    first_time(&log[start..]).map_or_else(SystemTime::now, SystemTime::from)
+}
+
+/// Returns the time of the first line that has one.
+pub(crate) fn first_time(log: &str) -> Option<OffsetDateTime> {
+    let parts = TIME.captures(log)?;
+    let zone = match (parts.get(2), parts.get(3)) {
+        (Some(hours), Some(minutes)) => format!("{}:{}", hours.as_str(), minutes.as_str()),
+        _ => "Z".to_owned(),
+    };
+    OffsetDateTime::parse(&format!("{}{zone}", &parts[1]), &Rfc3339).ok()
 }
 
 #[cfg(test)]

@@ -19,7 +19,7 @@ pub(crate) mod evidence;
 pub mod health;
 pub mod http;
 pub mod leader;
-mod log;
+pub(crate) mod log;
 pub(crate) mod look;
 pub mod members;
 pub mod no_leader;

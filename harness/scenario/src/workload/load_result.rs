@@ -4,9 +4,11 @@
 //! old. They are counted separately, and fail the scenario only if they are real requests of the user.
 
 use std::collections::{BTreeMap, HashSet};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::measure::{Measure, longest_pause};
 use rehearse_nomad::timeline::{
     RequestSample, RequestSeries, TimelineEventKind, TimelineRecorder, millis,
@@ -77,15 +79,26 @@ pub(crate) struct ServiceLoadResult {
 
 /// Collects what the loads of a run have sent. Clones share it.
 #[derive(Clone, Default)]
-pub(crate) struct LoadResults(Arc<Mutex<Vec<ServiceLoadResult>>>);
+pub(crate) struct LoadResults {
+    services: Arc<Mutex<Vec<ServiceLoadResult>>>,
+    /// Whether a load of the script has failed, beginning with a request to a node that has had a fault.
+    has_failed_at_fault: Arc<AtomicBool>,
+}
 
 impl LoadResults {
     pub(crate) fn take(&self) -> Vec<ServiceLoadResult> {
-        std::mem::take(&mut lock(&self.0))
+        std::mem::take(&mut lock(&self.services))
     }
 
     fn add(&self, sent: ServiceLoadResult) {
-        lock(&self.0).push(sent);
+        lock(&self.services).push(sent);
+    }
+
+    /// Returns what the author of the scenario can do about its failed requests.
+    pub(crate) fn advice(&self) -> Option<RunFinding> {
+        let text = "if the scenario's fault is meant to cost requests, set `tolerant = true` in `start \"load\"`";
+        let applies = self.has_failed_at_fault.load(Ordering::Relaxed);
+        applies.then(|| RunFindingKind::Advice.with(text))
     }
 }
 
@@ -195,6 +208,7 @@ impl RequestLog {
             AllowedRequestLoss::Nothing => {
                 let counted = if are_real { &failed } else { &lost };
                 breaches.extend(describe_failed(recorder, load, counted));
+                note_failure_at_fault(context, load, counted);
                 if unsent > 0 {
                     breaches.push(format!(
                         "`{name}` had no healthy instance for {unsent} requests"
@@ -297,19 +311,8 @@ fn describe_failed(
     failed: &[&Attempt],
 ) -> Option<String> {
     let first = failed.first()?;
-    let timeline = recorder.timeline();
-    let mut with_faults = timeline
-        .of(TimelineEventKind::Injected)
-        .filter_map(|event| event.agent.as_ref());
-    let hint = if load.endpoint.is_none()
-        && with_faults.any(|agent| agent.as_str() == first.to.node)
-    {
-        " (if the scenario's fault is meant to cost requests, set `tolerant = true` in `start \"load\"`)"
-    } else {
-        ""
-    };
     Some(format!(
-        "{} of the requests to `{}` failed{hint}; the first at {:.1} s to `{}` on `{}`: {}",
+        "{} of the requests to `{}` failed; the first at {:.1} s to `{}` on `{}`: {}",
         failed.len(),
         load.name(),
         recorder.at_ms(first.sent) / 1000.0,
@@ -317,6 +320,21 @@ fn describe_failed(
         first.to.node,
         first.error.as_ref()?
     ))
+}
+
+fn note_failure_at_fault(context: &WorkloadContext, load: &HttpLoad, failed: &[&Attempt]) {
+    let (None, Some(first)) = (&load.endpoint, failed.first()) else {
+        return;
+    };
+
+    let timeline = context.recorder.timeline();
+    let mut with_faults = timeline
+        .of(TimelineEventKind::Injected)
+        .filter_map(|event| event.agent.as_ref());
+    if with_faults.any(|agent| agent.as_str() == first.to.node) {
+        let flag = &context.losses.has_failed_at_fault;
+        flag.store(true, Ordering::Relaxed);
+    }
 }
 
 fn samples(recorder: &TimelineRecorder, log: &RequestLog) -> Vec<RequestSample> {

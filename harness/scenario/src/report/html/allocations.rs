@@ -4,15 +4,16 @@ use rehearse_nomad::escape::html as escaped;
 
 use super::format_ms;
 use super::lanes::{dot_at, lane};
+use super::legend::{Legend, Symbol};
 use super::scale::Scale;
 use super::tables::{folded, section, table, table_row};
 use crate::report::allocations::ReportedAllocation;
 
-pub(super) fn lanes(scale: Scale, all: &[ReportedAllocation]) -> String {
-    all.iter().map(|alloc| row(scale, alloc)).collect()
+pub(super) fn lanes(scale: Scale, all: &[ReportedAllocation], legend: &mut Legend) -> String {
+    all.iter().map(|alloc| row(scale, alloc, legend)).collect()
 }
 
-fn row(scale: Scale, alloc: &ReportedAllocation) -> String {
+fn row(scale: Scale, alloc: &ReportedAllocation, legend: &mut Legend) -> String {
     let end = alloc.ended_ms().unwrap_or(scale.end_ms);
     let stop = alloc.stop_ms.unwrap_or(end).min(end);
     let mut inside = String::new();
@@ -22,22 +23,25 @@ fn row(scale: Scale, alloc: &ReportedAllocation) -> String {
             .healthy_ms
             .filter(|_| !alloc.is_unhealthy)
             .map(|at| at.clamp(start, stop));
-        let class = if alloc.is_unhealthy {
-            "unhealthy"
+        let symbol = if alloc.is_unhealthy {
+            Symbol::Unhealthy
         } else {
-            "unchecked"
+            Symbol::Running
         };
-        inside.push_str(&scale.bar(class, start, healthy.unwrap_or(stop)));
+        inside += &scale.bar(legend.add(symbol), start, healthy.unwrap_or(stop));
         if let Some(healthy) = healthy {
-            inside.push_str(&scale.bar("running", healthy, stop));
+            inside += &scale.bar(legend.add(Symbol::Healthy), healthy, stop);
         }
-        inside.push_str(&scale.bar("stopping", stop, end.max(start)));
+        if stop < end {
+            inside += &scale.bar(legend.add(Symbol::Stopping), stop, end);
+        }
     }
     for (name, task) in &alloc.tasks {
         let lives = task.lives();
         for (life, next) in lives.iter().zip(lives.iter().skip(1)) {
             if let Some(end) = life.end {
-                inside += &scale.bar("waiting", end.at_ms, next.start.at_ms);
+                let class = legend.add(Symbol::WaitsForRestart);
+                inside += &scale.bar(class, end.at_ms, next.start.at_ms);
             }
         }
         for life in lives {
@@ -47,10 +51,14 @@ fn row(scale: Scale, alloc: &ReportedAllocation) -> String {
                 (life.end, life.has_crashed),
             ];
             for (event, is_crash) in events {
-                let class = if is_crash { "dot died" } else { "dot" };
+                let symbol = if is_crash {
+                    Symbol::Crash
+                } else {
+                    Symbol::Change
+                };
                 if let Some(event) = event {
                     let text = format!("{name}: {}", event.message);
-                    inside += &dot_at(scale, class, event.at_ms, &text);
+                    inside += &dot_at(scale, legend.add(symbol), event.at_ms, &text);
                 }
             }
         }

@@ -1,4 +1,5 @@
-//! Draws the two charts of a workload: the numbers of successful and failed requests, and how long they took.
+//! Draws the two charts of a workload: the numbers of successful and failed requests, and how long the
+//! successful ones took.
 
 use rehearse_nomad::timeline::{RequestBucket, RequestSeries};
 
@@ -49,14 +50,14 @@ fn counts(scale: Scale, series: &RequestSeries) -> String {
         }
     }
     let inside = format!("<path class=\"ok\" d=\"{ok}\"/><path class=\"failed\" d=\"{failed}\"/>");
-    let done: usize = series.slices.iter().map(|slice| slice.ok).sum();
-    let lost: usize = series.slices.iter().map(|slice| slice.failed).sum();
-    let lost = match lost {
-        0 => String::new(),
-        _ => format!(", <b>{lost} failed</b>"),
+    // The label has no totals. The measurements have them, and tell the requests that were lost to stops from the others.
+    let failures = if failed.is_empty() {
+        ""
+    } else {
+        " and <b>failed</b>"
     };
     let label = format!(
-        "{}<small>{done} ok{lost}, at most {:.0}/s</small>",
+        "{}<small><b class=\"ok\">successful</b>{failures}, up to {:.0}/s</small>",
         escaped_with_code(&series.name),
         most * 1_000.0 / series.slice_ms
     );
@@ -88,8 +89,8 @@ fn latencies(scale: Scale, series: &RequestSeries) -> String {
         stepped_line(scale, series, |slice| slice.p50_ms.map(height))
     );
     let label = format!(
-        "<small>median from <b class=\"half\">{}</b>, slowest up to \
-         <b class=\"worst\">{}</b></small>",
+        "<small>latency of successful requests: <b class=\"half\">median</b> and \
+         <b class=\"worst\">slowest</b>, {} to {}</small>",
         format_ms(lowest),
         format_ms(highest)
     );

@@ -7,7 +7,7 @@ use rehearse_nomad::spec::Role;
 use super::tables::{code, enclosed};
 use super::{escaped_with_code, format_ms};
 use crate::plural::counted;
-use crate::report::{FullReport, Verdict};
+use crate::report::FullReport;
 
 pub(super) fn head(report: &FullReport) -> String {
     let mut html = format!(
@@ -19,13 +19,7 @@ pub(super) fn head(report: &FullReport) -> String {
     );
     html.push_str(&banners(report));
     if let Some(reason) = &report.reason {
-        let broken = report
-            .steps
-            .iter()
-            .find(|step| step.verdict != Verdict::Passed);
-        let place = broken.map_or_else(String::new, |step| {
-            format!("Step {} of {}: ", step.number, report.steps_total)
-        });
+        let place = escaped(&place_of_failure(report));
         html.push_str(&format!(
             "<p class=\"why\">{place}{}</p>\n",
             escaped_with_code(reason)
@@ -34,6 +28,7 @@ pub(super) fn head(report: &FullReport) -> String {
     html.push_str(&details_of_cause(report));
     for (kind, class, label) in [
         (RunFindingKind::Problem, "why", "Also"),
+        (RunFindingKind::Advice, "why skipped", "Advice"),
         (RunFindingKind::Doubt, "why inconclusive", "Warning"),
         (RunFindingKind::Warning, "why inconclusive", "Warning"),
         (RunFindingKind::Assumed, "why inconclusive", "Assumed"),
@@ -69,6 +64,18 @@ pub(super) fn head(report: &FullReport) -> String {
     ));
     html.push_str("</dl>\n</header>\n");
     html
+}
+
+/// Returns what stands before the reason, e.g. `Step 6 of 6 (api.scenario.hcl:24): `.
+fn place_of_failure(report: &FullReport) -> String {
+    let Some(step) = report.failed_step() else {
+        return String::new();
+    };
+    let position = format!("Step {} of {}", step.number, report.steps_total);
+    match &report.failed_step_location {
+        Some(location) => format!("{position} ({location}): "),
+        None => format!("{position}: "),
+    }
 }
 
 fn labelled(class: &str, label: &str, text: &str) -> String {

@@ -51,7 +51,8 @@ pub fn index_page(runs: &[(&FullReport, Option<String>)], jobs: Option<&JobTable
     if let Some(table) = jobs {
         return page(&format!("{title}: {tally}"), &(body + &table.html));
     }
-    body.push_str(&crate::report::scheduler::html(reports.clone()));
+    body.push_str(&crate::report::scheduler::broken_rules(reports.clone()));
+    body.push_str(&crate::report::scheduler::accepted_actions(reports.clone()));
     body.push_str("<section class=\"runs\">\n");
     // Failed and inconclusive runs come first.
     let mut runs: Vec<_> = runs.iter().collect();

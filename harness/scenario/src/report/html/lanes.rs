@@ -9,7 +9,9 @@ use rehearse_nomad::timeline::{
     AgentStatePeriod, ReportedAgentState, Timeline, TimelineEvent, TimelineEventKind,
 };
 
+use super::legend::{Legend, Symbol};
 use super::scale::{Scale, format_mark};
+use super::tables::section;
 use super::{allocations, charts, format_ms};
 use crate::report::Report;
 use crate::report::allocations::ReportedAllocation;
@@ -22,59 +24,50 @@ pub(super) fn timeline(report: &Report, timeline: &Timeline, all: &[ReportedAllo
     let last = timeline.events.last().map_or(0.0, |event| event.at_ms);
     let scale = Scale::new(report.took_ms.max(last));
     let faults = fault_windows(timeline, scale.end_ms);
-    let mut html = String::from("<section class=\"card\">\n<h2>Timeline</h2>\n");
-    html.push_str(LEGEND);
-    html.push_str("<div class=\"chart\">\n");
-    html.push_str(&overlay(scale, &faults, timeline));
+
+    let mut legend = Legend::default();
+    let mut html = overlay(scale, &faults, timeline, &mut legend);
     html.push_str(&axis(scale));
     html.push_str(&lane("steps", "acts", &steps(scale, report)));
     for agent in agents(report, timeline) {
-        html.push_str(&agent_lane(scale, &agent, timeline, &faults));
+        html.push_str(&agent_lane(scale, &agent, timeline, &faults, &mut legend));
     }
     let deployments = timeline.of(TimelineEventKind::Deployment);
-    let marks: String = deployments.map(|event| dot(scale, event)).collect();
+    let marks: String = deployments
+        .map(|event| dot(scale, event, &mut legend))
+        .collect();
     if !marks.is_empty() {
         html.push_str(&lane("deployments", "marks", &marks));
     }
-    html.push_str(&allocations::lanes(scale, all));
+    html.push_str(&allocations::lanes(scale, all, &mut legend));
     for series in &timeline.series {
         html.push_str(&charts::lanes(scale, series));
     }
-    html.push_str("</div>\n</section>\n");
-    html
+
+    let chart = format!("<div class=\"chart\">\n{html}</div>\n");
+    section("Timeline", &(legend.html() + &chart))
 }
 
-const LEGEND: &str = "<p class=\"legend\"><span><i class=\"leader\"></i>leader</span>\
-    <span><i class=\"follower\"></i>follower</span>\
-    <span><i class=\"ready\"></i>ready</span>\
-    <span><i class=\"ineligible\"></i>ineligible</span>\
-    <span><i class=\"no-leader\"></i>reports no leader</span>\
-    <span><i class=\"silent\"></i>silent or down</span>\
-    <span><i class=\"fault\"></i>fault</span>\
-    <span><i class=\"leaderless\"></i>no leader</span></p>\n\
-    <p class=\"legend\"><span><i class=\"running\"></i>allocation is healthy</span>\
-    <span><i class=\"unchecked\"></i>runs, not called healthy</span>\
-    <span><i class=\"unhealthy\"></i>is unhealthy</span>\
-    <span><i class=\"stopping\"></i>is being stopped</span>\
-    <span><i class=\"waiting\"></i>task waits for its restart</span>\
-    <span><i class=\"dot\"></i>another leader, or a change of an allocation or task</span>\
-    <span><i class=\"dot reach\"></i>agent stops or starts to respond</span>\
-    <span><i class=\"dot died\"></i>agent or task crashes</span>\
-    <span><i class=\"dot deployment\"></i>deployment changes</span></p>\n";
-
 /// Returns what is drawn across all rows: the grid, the faults, and the periods without a leader.
-fn overlay(scale: Scale, faults: &[FaultWindow], timeline: &Timeline) -> String {
+fn overlay(
+    scale: Scale,
+    faults: &[FaultWindow],
+    timeline: &Timeline,
+    legend: &mut Legend,
+) -> String {
     let mut html = String::from("<div class=\"overlay\">\n");
     for seconds in scale.marks() {
         let left = scale.position(seconds * 1_000.0);
         html.push_str(&format!("<i class=\"line\" style=\"left:{left:.3}%\"></i>"));
     }
     for fault in faults {
-        html += &scale.bar("band fault", fault.from_ms, fault.to_ms);
+        let class = format!("band {}", legend.add(Symbol::Fault));
+        html += &scale.bar(&class, fault.from_ms, fault.to_ms);
     }
     for gap in leaderless(timeline) {
         let to_ms = gap.end.map_or(scale.end_ms, |(at, _)| at);
-        html += &scale.bar("band leaderless", gap.from_ms, to_ms);
+        let class = format!("band {}", legend.add(Symbol::Leaderless));
+        html += &scale.bar(&class, gap.from_ms, to_ms);
     }
     html.push_str("\n</div>\n");
     html
@@ -136,6 +129,7 @@ fn agent_lane(
     agent: &AgentName,
     timeline: &Timeline,
     faults: &[FaultWindow],
+    legend: &mut Legend,
 ) -> String {
     let mut inside = String::new();
     for stretch in timeline
@@ -143,7 +137,7 @@ fn agent_lane(
         .iter()
         .filter(|stretch| stretch.agent == *agent)
     {
-        inside.push_str(&standing_bar(scale, stretch));
+        inside.push_str(&standing_bar(scale, stretch, legend));
     }
     for fault in faults.iter().filter(|fault| fault.agent == *agent) {
         inside.push_str(&format!(
@@ -164,22 +158,23 @@ fn agent_lane(
                 | TimelineEventKind::AgentDied
         );
         if is_worth_a_dot && event.agent.as_ref() == Some(agent) {
-            inside.push_str(&dot(scale, event));
+            inside.push_str(&dot(scale, event, legend));
         }
     }
     lane(&escaped(agent.as_str()), "agent", &inside)
 }
 
-fn standing_bar(scale: Scale, stretch: &AgentStatePeriod) -> String {
-    let (class, words) = match stretch.standing {
-        ReportedAgentState::Leader => ("leader", "leads"),
-        ReportedAgentState::Follower => ("follower", "follows"),
-        ReportedAgentState::NoLeader => ("no-leader", "reports no leader"),
-        ReportedAgentState::Silent => ("silent", "does not respond"),
-        ReportedAgentState::Ready => ("ready", "ready"),
-        ReportedAgentState::Ineligible => ("ineligible", "ineligible"),
-        ReportedAgentState::Down => ("silent", "down"),
+fn standing_bar(scale: Scale, stretch: &AgentStatePeriod, legend: &mut Legend) -> String {
+    let (symbol, words) = match stretch.standing {
+        ReportedAgentState::Leader => (Symbol::Leader, "leads"),
+        ReportedAgentState::Follower => (Symbol::Follower, "follows"),
+        ReportedAgentState::NoLeader => (Symbol::ReportsNoLeader, "reports no leader"),
+        ReportedAgentState::Silent => (Symbol::Silent, "does not respond"),
+        ReportedAgentState::Ready => (Symbol::Ready, "ready"),
+        ReportedAgentState::Ineligible => (Symbol::Ineligible, "ineligible"),
+        ReportedAgentState::Down => (Symbol::Silent, "down"),
     };
+    let class = legend.add(symbol);
     let wide = scale.position(stretch.to_ms) - scale.position(stretch.from_ms) > 9.0;
     let label = if wide && stretch.standing == ReportedAgentState::Leader {
         "<span>leader</span>"
@@ -194,14 +189,14 @@ fn standing_bar(scale: Scale, stretch: &AgentStatePeriod) -> String {
     )
 }
 
-fn dot(scale: Scale, event: &TimelineEvent) -> String {
-    let class = match event.kind {
-        TimelineEventKind::AgentDied => "dot died",
-        TimelineEventKind::Reachability => "dot reach",
-        TimelineEventKind::Deployment => "dot deployment",
-        _ => "dot",
+fn dot(scale: Scale, event: &TimelineEvent, legend: &mut Legend) -> String {
+    let symbol = match event.kind {
+        TimelineEventKind::AgentDied => Symbol::Crash,
+        TimelineEventKind::Reachability => Symbol::Reachability,
+        TimelineEventKind::Deployment => Symbol::Deployment,
+        _ => Symbol::Change,
     };
-    dot_at(scale, class, event.at_ms, &event.detail)
+    dot_at(scale, legend.add(symbol), event.at_ms, &event.detail)
 }
 
 pub(super) fn dot_at(scale: Scale, class: &str, at_ms: f64, text: &str) -> String {

@@ -6,6 +6,7 @@ mod charts;
 mod head;
 mod index;
 mod lanes;
+mod legend;
 mod measures;
 mod page;
 mod scale;
@@ -14,8 +15,8 @@ pub(crate) mod tables;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::timeline::Timeline;
 
-use super::FullReport;
 use super::allocations::ReportedAllocation;
+use super::{FullReport, scheduler};
 
 pub use index::{JobTableHtml, index_page};
 pub(crate) use page::{escaped_with_code, format_ms, page};
@@ -33,22 +34,27 @@ pub(crate) fn with_evidence(
     logs: &[(AgentName, String)],
 ) -> String {
     let mut body = head::head(report);
-    body.push_str(&super::scheduler::html([report].into_iter()));
-    // The history of a job that broke a rule has them.
+    body.push_str(&scheduler::broken_rules([report].into_iter()));
+    body.push_str(&lanes::timeline(report, timeline, all));
+    body.push_str(&tables::steps(report));
+
+    body.push_str(&allocations::outputs(all));
+    // The history of a job that broke a rule has its evaluations.
     if report.scheduler.violations.is_empty() {
         body.push_str(&causes::evaluations(&report.evaluations));
     }
-    body.push_str(&causes::errors(logs));
+    body.push_str(&causes::errors(logs, &report.started_at));
+
     body.push_str(&measures::measures(&report.measures));
-    body.push_str(&lanes::timeline(report, timeline, all));
-    body.push_str(&allocations::outputs(all));
-    body.push_str(&tables::steps(report));
+    body.push_str(&scheduler::accepted_actions([report].into_iter()));
     body.push_str(&tables::elections(timeline));
     body.push_str(&tables::deployments(timeline));
     body.push_str(&tables::notes(report));
+    body.push_str(&tables::advisories(&report.engine));
     body.push_str(&allocations::events(all));
     body.push_str(&tables::configuration(report));
     body.push_str(&tables::events(timeline));
+
     let title = format!(
         "{}: {} ({})",
         report.title(),

@@ -1,9 +1,11 @@
-//! Lists and tables: steps, elections, deployments, notes and all events.
+//! Lists and tables: steps, elections, deployments, notes, advisories and all events.
 
 use rehearse_nomad::escape::html as escaped;
-use rehearse_nomad::finding;
 use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::EngineInfo;
 use rehearse_nomad::timeline::{Timeline, TimelineEvent, TimelineEventKind};
+use rehearse_nomad::{advisories, finding};
+use semver::Version;
 
 use super::{escaped_with_code, format_ms};
 use crate::report::text::MINOR;
@@ -77,6 +79,25 @@ pub(super) fn notes(report: &FullReport) -> String {
         items.push(format!("evidence: <code>{}</code>", escaped(evidence)));
     }
     section("Notes", &list(items))
+}
+
+/// Returns the known bugs and vulnerabilities of the Nomad that the agents ran.
+pub(super) fn advisories(engine: &EngineInfo) -> String {
+    if engine.simulated {
+        return String::new();
+    }
+    let Ok(version) = Version::parse(&engine.version) else {
+        return String::new();
+    };
+
+    let mut items = Vec::from_iter(advisories::newer_than_known(&version));
+    for advisory in advisories::of(&version, |_| true) {
+        if let Some(fixed) = advisory.fixed_after(&version) {
+            items.push(format!("{}; fixed in {fixed}", advisory.named()));
+        }
+    }
+    let items = items.iter().map(|item| escaped_with_code(item));
+    section(&format!("Advisories for Nomad {version}"), &list(items))
 }
 
 /// Returns the configuration that the agents reported.

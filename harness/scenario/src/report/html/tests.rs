@@ -1,10 +1,14 @@
 //! Tests of the HTML pages.
 
+use rehearse_nomad::client::types::Evaluation;
+use rehearse_nomad::finding::{FileLocation, RunFindingKind};
+use rehearse_nomad::measure::Measure;
 use rehearse_nomad::spec::{AgentName, Role};
 use serde_json::Value;
 
 use super::*;
-use crate::report::{Configuration, Report, SCHEMA, to_html, to_index};
+use crate::report::allocations::{ReportedTask, ReportedTaskEvent, STARTED};
+use crate::report::{Configuration, Report, SCHEMA, Verdict, to_html, to_index};
 
 /// A browser would run or load this if it were not escaped.
 const EVIL: &str = "x\"'></style><script src=//evil.example>alert(1)</script>\
@@ -188,6 +192,143 @@ fn the_timeline_shows_faults_and_leaders() {
     );
 }
 
+/// Returns the texts that are between `open` and `close`.
+fn between<'h>(html: &'h str, open: &str, close: &str) -> Vec<&'h str> {
+    let rests = html.split(open).skip(1);
+    rests.filter_map(|rest| rest.split(close).next()).collect()
+}
+
+/// Returns an allocation that is healthy until the end of the run.
+fn healthy_allocation() -> ReportedAllocation {
+    let start = ReportedTaskEvent {
+        at_ms: 1_500.0,
+        kind: STARTED.to_owned(),
+        ..ReportedTaskEvent::default()
+    };
+    let task = ReportedTask {
+        events: vec![start],
+        output: Some(vec!["listening".to_owned()]),
+    };
+    ReportedAllocation {
+        status: "running".to_owned(),
+        healthy_ms: Some(2_500.0),
+        tasks: [("web".to_owned(), task)].into(),
+        ..ReportedAllocation::default()
+    }
+}
+
+#[test]
+fn the_reason_is_followed_by_the_timeline_and_the_steps() {
+    let mut report = FullReport::from(report());
+    report.reason = Some("3 requests failed".to_owned());
+    report.steps[15].verdict = Verdict::Failed;
+    report.failed_step_location = Some(FileLocation {
+        file: "<api>.hcl".to_owned(),
+        line: Some(24),
+    });
+    report
+        .findings
+        .push(RunFindingKind::Advice.with("set `tolerant`"));
+    report.engine.simulated = false;
+    report.evaluations = vec![Evaluation {
+        status: "blocked".to_owned(),
+        ..Evaluation::default()
+    }];
+    let log = "2026-11-28T09:43:05.000Z [ERROR] raft: failed to heartbeat".to_owned();
+    let logs = [(AgentName::new(Role::Server, 2), log)];
+
+    let html = with_evidence(&report, &timeline(), &[healthy_allocation()], &logs);
+
+    let (head, _) = html.split_once("<h2>").expect("it has sections");
+    assert!(head.contains("Step 16 of 16 (&lt;api&gt;.hcl:24): 3 requests failed"));
+    assert!(head.contains("Advice:</strong> set <code>tolerant</code>"));
+    assert_eq!(
+        between(&html, "<h2>", "</h2>"),
+        [
+            "Timeline",
+            "Steps",
+            "Last output of the tasks",
+            "Last evaluations",
+            "Last errors of the agents during the run",
+            "Measured",
+            "Elections",
+            "Deployments",
+            "Notes",
+            "Advisories for Nomad 1.8.3",
+        ]
+    );
+}
+
+#[test]
+fn the_legend_has_only_what_the_timeline_shows() {
+    let report = FullReport::from(report());
+    let legend_with = |allocations: &[ReportedAllocation]| {
+        let html = with_evidence(&report, &timeline(), allocations, &[]);
+        let legend = between(&html, "<p class=\"legend\">", "</p>").concat();
+        between(&legend, "</i>", "</span>").join("; ")
+    };
+    let agents = "leader; follower; ready; reports no leader; silent or down; fault; no leader";
+    let dots = "leader, allocation or task changes; agent stops or starts to respond; \
+                deployment changes";
+    assert_eq!(legend_with(&[]), format!("{agents}; {dots}"));
+
+    let mut allocation = healthy_allocation();
+    let healthy = "allocation runs; allocation is healthy";
+    assert_eq!(
+        legend_with(std::slice::from_ref(&allocation)),
+        format!("{agents}; {healthy}; {dots}")
+    );
+
+    allocation.stop_ms = Some(9_000.0);
+    assert_eq!(
+        legend_with(&[allocation]),
+        format!("{agents}; {healthy}; allocation is being stopped; {dots}")
+    );
+}
+
+#[test]
+fn failed_requests_have_one_count_and_latencies_are_those_of_successful_ones() {
+    let report = Report {
+        measures: vec![
+            Measure::count("requests_lost", 264),
+            Measure::count("requests_lost_to_stops", 21),
+        ],
+        ..report()
+    };
+    let mut timeline = timeline();
+    timeline.series.truncate(1);
+    timeline.series[0].slices[0].failed = 264 + 21;
+
+    let html = to_html(&report, &timeline);
+
+    let texts = between(&html, ">", "<").join("");
+    assert!(texts.contains("requests_lost264"), "{texts}");
+    assert!(!texts.contains("285"), "{texts}");
+    assert!(texts.contains("successful and failed"), "{texts}");
+    assert!(texts.contains("latency of successful requests"), "{texts}");
+}
+
+#[test]
+fn only_a_run_on_nomad_has_the_advisories_of_its_version() {
+    let page_of = |version: &str, simulated| {
+        let mut report = report();
+        report.engine.version = version.to_owned();
+        report.engine.simulated = simulated;
+        to_html(&report, &timeline())
+    };
+    let html = page_of("1.11.3", false);
+    for part in [
+        "<h2>Advisories for Nomad 1.11.3</h2>",
+        "can crash the leader; fixed in 2.0.0",
+        "(CVE-2026-119168); fixed in 2.1.1",
+    ] {
+        assert!(html.contains(part), "{part}");
+    }
+    assert!(page_of("99.0.0", false).contains("Nomad 99.0.0 is newer than"));
+    assert!(!page_of("1.11.3", true).contains("Advisories"));
+    assert!(!page_of("unknown", false).contains("Advisories"));
+}
+
 #[test]
 fn a_report_without_a_timeline_also_gets_a_page() {
     let bare = Report {
@@ -204,7 +345,6 @@ fn a_report_without_a_timeline_also_gets_a_page() {
 
 #[test]
 fn the_first_page_shows_what_other_jobs_have_lost() {
-    use rehearse_nomad::finding::RunFindingKind;
     let mut full = crate::report::FullReport::from(report());
     full.findings
         .push(RunFindingKind::OtherJobs.with("1 of 2 lost an allocation"));
