@@ -89,6 +89,22 @@ impl ProgressReporter {
         }
     }
 
+    /// Returns a reporter that passes on only the events that `is_wanted` accepts.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn filtered(
+        &self,
+        is_wanted: impl Fn(&ProgressEvent) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        let listener = self.listener.clone();
+        let filtered = Self::new(move |event| {
+            if is_wanted(&event) {
+                listener(event);
+            }
+        });
+        filtered.with_advisories(self.wants_advisories)
+    }
+
     /// Ignores all events.
     #[must_use]
     pub fn silent() -> Self {
@@ -112,5 +128,23 @@ impl ProgressReporter {
 
     pub(crate) fn note(&self, text: impl ToString) {
         self.report(ProgressEvent::Note(text.to_string()));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_filter_keeps_the_choice_about_advisories() {
+        for wants_advisories in [true, false] {
+            let (sender, events) = std::sync::mpsc::channel();
+            let progress = ProgressReporter::new(move |event| sender.send(event).unwrap());
+            let filtered = progress
+                .with_advisories(wants_advisories)
+                .filtered(|_| true);
+            filtered.advisories(&Version::new(1, 11, 3));
+            assert_eq!(events.try_recv().is_ok(), wants_advisories);
+        }
     }
 }

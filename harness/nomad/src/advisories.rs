@@ -1,6 +1,6 @@
 //! Lists releases of Nomad to avoid, with the reason and the release to use instead: bugs that break a
-//! cluster, and known vulnerabilities. The engine that downloads releases, `job check` and `lint` use
-//! this table.
+//! cluster, and known vulnerabilities. `lint`, upgrades, the page of a run and `--verbose` show
+//! them, and the engine that downloads releases rejects a withdrawn one.
 //!
 //! Sources: Nomad's changelog and upgrade guide. The affected versions are from HashiCorp's CVE
 //! records, because the changelog of 2.0.4 uses other CVE numbers.

@@ -63,6 +63,8 @@ pub enum RunFindingKind {
     Seen,
     /// One of its last lines.
     Output,
+    /// What the user can do about the cause.
+    Advice,
     /// Anything else, and the kinds of later versions.
     #[serde(other)]
     Note,
@@ -109,6 +111,7 @@ impl RunFindingKind {
             Self::Line => "line: ",
             Self::Seen => "seen: ",
             Self::Output => "output: ",
+            Self::Advice => "advice: ",
             Self::Cause
             | Self::NoRequests
             | Self::OnlyChecks

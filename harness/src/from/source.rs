@@ -337,13 +337,11 @@ pub fn as_written(secured: &ClusterRequest, machines: &Arc<ConfigurationBoot>) -
 /// Leaves out the conditions, so that the verdict is not lost among them. Unless the cluster is kept, also leaves out
 /// what the next start reports again.
 pub fn brief(progress: &ProgressReporter, is_kept: bool) -> ProgressReporter {
-    let progress = progress.clone();
-    ProgressReporter::new(move |event| match event {
-        ProgressEvent::Met { .. } | ProgressEvent::Waiting { .. } => {}
+    progress.filtered(move |event| match event {
+        ProgressEvent::Met { .. } | ProgressEvent::Waiting { .. } => false,
         ProgressEvent::Engine { .. }
         | ProgressEvent::Note(_)
-        | ProgressEvent::TearingDown { .. }
-            if !is_kept => {}
-        event => progress.report(event),
+        | ProgressEvent::TearingDown { .. } => is_kept,
+        _ => true,
     })
 }

@@ -214,7 +214,10 @@ impl<'a> Reader<'a> {
             when = CellTrigger::ALL.map(|(_, occasion)| occasion).to_vec();
         }
         let read_arch = |word: &str| word.parse::<Arch>().map_err(|e| e.to_string());
-        let archs = self.words(block, "archs", true, read_arch);
+        let archs = match self.attribute(block, "archs") {
+            Some(_) => self.words(block, "archs", false, read_arch),
+            None => vec![Arch::Amd64],
+        };
         let emulated = self.words(block, "emulated", false, read_arch);
         if let Some(arch) = emulated.iter().find(|arch| !archs.contains(arch))
             && let Some(own) = block.body.get_attribute("emulated")

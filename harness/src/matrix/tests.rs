@@ -124,6 +124,14 @@ fn a_matrix_that_runs_nothing_or_nowhere_is_refused() {
 }
 
 #[test]
+fn cells_without_archs_are_for_amd64() {
+    let text = "cells \"a\" {\n  versions = [\"1.9.7\"]\n}\n";
+    let plans = read_plans("m.hcl", text, &names(), |_| false).unwrap();
+    let archs: Vec<_> = plans.iter().map(|plan| plan.cell.arch).collect();
+    assert_eq!(archs, [Arch::Amd64]);
+}
+
+#[test]
 fn a_few_lines_are_enough_and_a_block_wins_over_the_defaults() {
     let text = "options = [\"--job-var=tag={arch}-{version}\"]\nversions = [\"1.9.7\"]\narchs = [\"arm64\"]\n\
                 cells \"a\" {}\ncells \"b\" {\n engine = \"simulator\"\n archs = [\"s390x\"]\n}\n";

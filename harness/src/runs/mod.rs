@@ -12,18 +12,20 @@ mod selection;
 pub(crate) mod workers;
 
 use std::collections::BTreeMap;
+use std::path::Path;
 
 use rehearse_cluster::local::LocalCluster;
 use rehearse_nomad::companion::Product;
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
+use rehearse_nomad::finding::FileLocation;
 use rehearse_nomad::target::{AgentInfo, Target};
 use rehearse_scenario::fault::AnyFault;
 use rehearse_scenario::job::JobTestMode;
 use rehearse_scenario::report::{self, FullReport, Report, Verdict};
 use rehearse_scenario::runner::ReportFolder;
-use rehearse_scenario::scenario::{self, Scenario};
+use rehearse_scenario::scenario::{self, Scenario, ScenarioSource};
 
 pub use self::from::{BootedConfiguration, checks_agent_files, runs_on_configuration};
 pub use self::new_clusters::{NewClusters, Size};
@@ -69,11 +71,43 @@ impl ScenarioRun {
         }
     }
 
+    /// Reads the script that its argument names.
+    fn script(&self) -> Option<ScenarioSource> {
+        let folder = Path::new(SCENARIO_FOLDER);
+        let chosen = scenario::chosen(std::slice::from_ref(&self.argument), folder);
+        chosen.ok()?.pop()
+    }
+
+    /// Returns where the step at which the run has ended is written, if that is in a file of the user.
+    fn location_of_failed_step(&self, report: &FullReport) -> Option<FileLocation> {
+        let failed = report.failed_step()?;
+        let index = if report.jobs().is_empty() {
+            failed.number.checked_sub(1)?
+        } else {
+            // The user's jobs add and replace steps, so the numbers are not those of the file.
+            let steps = self.scenario.steps.iter().enumerate();
+            let alike = steps.filter(|(_, step)| step.to_string() == failed.step);
+            match Vec::from_iter(alike)[..] {
+                [(index, _)] => index,
+                _ => return None,
+            }
+        };
+
+        // A pipe cannot be read twice.
+        let path = Path::new(&self.argument);
+        if path.exists() && !path.is_file() && !path.is_dir() {
+            return None;
+        }
+        let script = self.script().filter(|script| script.folder.is_some())?;
+        Some(FileLocation {
+            line: script.line_of_step(index),
+            file: script.file,
+        })
+    }
+
     /// Returns whether its script is a built-in one. A file of the user may have the same name.
     pub fn is_built_in(&self) -> bool {
-        let folder = std::path::Path::new(SCENARIO_FOLDER);
-        let chosen = scenario::chosen(std::slice::from_ref(&self.argument), folder);
-        let Some(script) = chosen.unwrap_or_default().pop() else {
+        let Some(script) = self.script() else {
             return false;
         };
         script.folder.is_none()
@@ -123,7 +157,7 @@ pub fn repeat_command(scenario: &str, seed: u64, options: &str) -> String {
 }
 
 /// Checks that reports can be written to the folder, and removes the summary files of an earlier command.
-pub fn prepare_folder(folder: &std::path::Path) -> Result<(), Failure> {
+pub fn prepare_folder(folder: &Path) -> Result<(), Failure> {
     // Only replace our own files: `results.json` shows that the others are ours, too.
     if let Some((name, _)) = FILES.iter().find(|(name, _)| folder.join(name).exists())
         && *name != FILES[0].0
@@ -301,5 +335,40 @@ mod tests {
         assert!(run.is_built_in());
         run.argument = file.display().to_string();
         assert!(!run.is_built_in());
+    }
+
+    #[test]
+    fn a_failed_step_is_found_in_its_file_also_if_jobs_have_added_steps() {
+        let text = r#"scenario "a" {
+          description = "a"
+          needs { clients = 1 }
+          hold { lasting = "1s" }
+          expect "leader" { within = "5s" }
+          hold { lasting = "1s" }
+        }"#;
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("a.scenario.hcl");
+        std::fs::write(&file, text).unwrap();
+        let scenario = scenario::read("a", text, None, &BTreeMap::new()).unwrap();
+        let run = ScenarioRun::alone(scenario, file.display().to_string(), 1);
+        let line = |number: usize, index: usize, jobs: &[String]| {
+            let mut report = FullReport::from(Report::not_started(&run.scenario, 1, "", None));
+            let listed = rehearse_nomad::finding::RunFindingKind::Jobs.listing(jobs);
+            report.findings.push(listed);
+            report.steps.push(report::StepReport {
+                number,
+                step: run.scenario.steps[index].to_string(),
+                verdict: Verdict::Failed,
+                seen: String::new(),
+                started_ms: 0.0,
+                took_ms: 0.0,
+            });
+            run.location_of_failed_step(&report)?.line
+        };
+
+        assert_eq!(line(3, 2, &[]), Some(6));
+        let jobs = ["web".to_owned()];
+        assert_eq!(line(3, 1, &jobs), Some(5));
+        assert_eq!(line(4, 2, &jobs), None, "it could be either `hold`");
     }
 }

@@ -168,7 +168,10 @@ impl Reporter {
     }
 
     /// Adds the report of a run.
-    pub fn add(&self, number: usize, report: FullReport) {
+    pub fn add(&self, number: usize, mut report: FullReport) {
+        if let Some(run) = lock(&self.planned).get(number) {
+            report.failed_step_location = run.location_of_failed_step(&report);
+        }
         if report.evidence.is_none() {
             self.message("this report could not be written to a directory:");
             let json = escape::json(&report::to_json(&report));

@@ -213,7 +213,7 @@ fn why_skipped(options: &RunOptions<'_>, scenario: &Scenario, size: &Size) -> Op
             return None;
         }
         return Some(format!(
-            "scenario `{}` would leave your cluster with other settings or agents: run it without `--on`",
+            "scenario `{}` would leave your cluster with other settings or agents: run it without `--cluster`",
             scenario.name
         ));
     };

@@ -510,14 +510,17 @@ async fn the_tour_runs_all_steps_and_leaves_only_its_report() {
     let err = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(0), "{out}\n{err}");
     for seen in [
-        "[1/6] This starts a cluster",
+        "[1/7] This starts a cluster",
         "$ rehearse up shown",
         "cluster `shown` is ready after",
         "deployment",
+        "$ rehearse ui shown\nThis step is skipped, because simulated agents",
         "1 passed (SIMULATED",
         "Allocations: ",
-        "[6/6] This removes everything",
+        "[7/7] This removes everything",
         "That was the tour",
+        "rehearse job test DIR",
+        "rehearse scenario new NAME",
     ] {
         assert!(out.contains(seen), "{seen}\n{out}\n{err}");
     }

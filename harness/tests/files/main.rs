@@ -9,6 +9,7 @@ mod hostile_text;
 mod job_sources;
 mod jobs;
 mod layers;
+mod links;
 mod lint;
 mod mutations;
 #[path = "../needs/mod.rs"]
@@ -39,6 +40,7 @@ fn main() {
         job_sources::tests(),
         jobs::tests(),
         layers::tests(),
+        links::tests(),
         lint::tests(),
         mutations::tests(),
         one_build::tests(),

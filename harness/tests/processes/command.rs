@@ -20,7 +20,7 @@ crate::tests! {
 }
 
 /// Returns the path of a sample job.
-fn job(name: &str) -> String {
+pub(super) fn job(name: &str) -> String {
     let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../jobs");
     root.join(format!("{name}.nomad.hcl")).display().to_string()
 }
@@ -192,10 +192,21 @@ async fn a_scenario_with_an_error_is_refused_and_not_shrunk() {
 
 /// Runs the command on a terminal. Returns all that it wrote, and the lines that stay on the screen.
 async fn on_terminal(sandbox: &Sandbox, args: &str) -> (String, Vec<String>) {
+    let (code, written, kept) = on_terminal_of_width(sandbox, 200, args).await;
+    assert_eq!(code, 0, "{written}");
+    (written, kept)
+}
+
+/// Like [`on_terminal`], and first returns the exit code.
+pub(super) async fn on_terminal_of_width(
+    sandbox: &Sandbox,
+    columns: usize,
+    args: &str,
+) -> (i32, String, Vec<String>) {
     let plain = sandbox.rehearse(&[]);
     let plain = plain.as_std();
     let mut script = tokio::process::Command::new("script");
-    let line = format!("stty cols 200 rows 50; exec \"$PROGRAM\" {args}");
+    let line = format!("stty cols {columns} rows 50; exec \"$PROGRAM\" {args}");
     script.args(["--quiet", "--return", "--command", &line, "/dev/null"]);
     for (name, value) in plain.get_envs() {
         match value {
@@ -210,12 +221,11 @@ async fn on_terminal(sandbox: &Sandbox, args: &str) -> (String, Vec<String>) {
     script.stdin(std::process::Stdio::null());
     let output = sandbox.output(script).await;
     let written = String::from_utf8_lossy(&output.stdout).into_owned();
-    assert!(output.status.success(), "{written}");
     const ERASE_LINE: &str = "\u{1b}[2K";
     let lines = written.lines();
     let kept = lines.filter_map(|line| line.rsplit(ERASE_LINE).next());
     let kept = kept.map(str::to_owned).collect();
-    (written, kept)
+    (output.status.code().unwrap_or(-1), written, kept)
 }
 
 async fn a_terminal_keeps_only_the_faults_of_a_run_unless_it_is_verbose() {

@@ -2,6 +2,7 @@
 
 mod command;
 mod faults;
+mod first_steps;
 mod fleet;
 mod inventory;
 mod job_health;
@@ -40,6 +41,7 @@ fn main() {
         [
             command::tests(),
             faults::tests(),
+            first_steps::tests(),
             fleet::tests(),
             inventory::tests(),
             job_health::tests(),

@@ -218,6 +218,7 @@ impl TestClusterSetup {
                 }
                 _ => {}
             })
+            .with_advisories(false)
         })
     }
 

@@ -547,7 +547,7 @@ impl Target for LocalCluster {
                 None => Ok(()),
             },
             Capability::Readdress if self.keeps_journal => Err(
-                "its servers would be left with different addresses: run `rehearse run` without `--on` and `--keep-failed` to use a temporary cluster"
+                "its servers would be left with different addresses: run `rehearse run` without `--cluster` and `--keep` to use a temporary cluster"
                     .to_owned(),
             ),
             _ => Ok(()),

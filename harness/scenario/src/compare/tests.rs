@@ -270,7 +270,7 @@ fn the_answer_comes_first_and_the_table_marks_the_differences() {
       deploy_ms             1500     1600 (1.07 times)
       back_ms               400      0
 
-    not compared: 4 items; `--details` lists them
+    not compared: 4 items; `--verbose` lists them
     ");
 }
 

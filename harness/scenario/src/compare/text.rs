@@ -21,12 +21,12 @@ impl ComparisonOutcome {
         let mut lines = self.common_lines();
         if let count @ 1.. = self.not_compared().count() {
             let items = counted(count, "item");
-            lines.push(format!("not compared: {items}; `--details` lists them"));
+            lines.push(format!("not compared: {items}; `--verbose` lists them"));
         }
         escape::joined(&lines)
     }
 
-    /// Returns the text for `--details`.
+    /// Returns the text for `--verbose`.
     #[must_use]
     pub fn to_detailed_text(&self) -> String {
         let mut lines = self.common_lines();

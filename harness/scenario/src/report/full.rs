@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::ops::{Deref, DerefMut};
 
 use rehearse_nomad::client::types::Evaluation;
-use rehearse_nomad::finding::{RunFinding, RunFindingKind};
+use rehearse_nomad::finding::{FileLocation, RunFinding, RunFindingKind};
 use serde::{Deserialize, Serialize};
 
 use super::scheduler::SchedulerReport;
-use super::{Report, notes};
+use super::{Report, StepReport, Verdict, notes};
 use crate::job::observed::ObservedJob;
 use crate::report::inventory::InventoryDetails;
 
@@ -24,6 +24,9 @@ pub struct FullReport {
     /// By the ID of the job.
     #[serde(skip)]
     pub observed: BTreeMap<String, ObservedJob>,
+    /// Where [`Self::failed_step`] is written, if the scenario is a file of the user.
+    #[serde(skip)]
+    pub failed_step_location: Option<FileLocation>,
     #[serde(skip_serializing_if = "SchedulerReport::is_empty")]
     pub(crate) scheduler: SchedulerReport,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -57,6 +60,7 @@ impl From<Stored> for FullReport {
             report,
             findings,
             observed: BTreeMap::new(),
+            failed_step_location: None,
             scheduler,
             inventory,
             evaluations: Vec::new(),
@@ -107,6 +111,21 @@ impl FullReport {
         }
     }
 
+    /// Returns the step at which the run ended, if it did not pass.
+    pub fn failed_step(&self) -> Option<&StepReport> {
+        let last = self
+            .steps
+            .last()
+            .filter(|step| step.verdict != Verdict::Passed);
+        // A run continues after a broken rule. The first one is its reason, unless a later crash has replaced that.
+        match self.scheduler.violations.first() {
+            Some(first) if last.map(|step| &step.seen) != self.reason.as_ref() => {
+                self.steps.iter().find(|step| step.number == first.step)
+            }
+            _ => last,
+        }
+    }
+
     /// Returns the user's jobs that the run is about.
     pub fn jobs(&self) -> Vec<&str> {
         self.all(RunFindingKind::Jobs)
@@ -140,7 +159,7 @@ impl FullReport {
 
     /// Returns whether one of its jobs has passed.
     pub fn has_passed(&self, job: &str) -> bool {
-        self.verdict == super::Verdict::Passed
+        self.verdict == Verdict::Passed
             || self
                 .all(RunFindingKind::PassedJobs)
                 .any(|passed| passed.is_about(job))

@@ -95,10 +95,10 @@ pub(super) fn lines(reports: &[FullReport]) -> Vec<String> {
         .collect()
 }
 
-pub(super) fn html<'r>(reports: impl Iterator<Item = &'r FullReport> + Clone) -> String {
+pub(super) fn broken_rules<'r>(reports: impl Iterator<Item = &'r FullReport>) -> String {
     const EXAMPLES: usize = 10;
     let mut broken = String::new();
-    for (heading, group) in grouped(reports.clone()) {
+    for (heading, group) in grouped(reports) {
         let bug = group[0].1.known_bug.as_deref().and_then(KnownBug::named);
         broken += &format!(
             "<p><strong>{}</strong>{}</p>\n",
@@ -124,7 +124,10 @@ pub(super) fn html<'r>(reports: impl Iterator<Item = &'r FullReport> + Clone) ->
         }
     }
     section("Broken rules", &broken)
-        + &section("Accepted operator actions", &reached_table(reports))
+}
+
+pub(super) fn accepted_actions<'r>(reports: impl Iterator<Item = &'r FullReport>) -> String {
+    section("Accepted operator actions", &reached_table(reports))
 }
 
 pub(crate) fn link_to(bug: Option<&KnownBug>) -> String {

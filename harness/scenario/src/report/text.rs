@@ -143,7 +143,8 @@ pub fn terminal_summary(reports: &[FullReport], with_changes: bool) -> String {
     escape::joined(&lines)
 }
 
-/// Returns what stands below the reason of a failure: the marked lines of the file, facts, output, and other reasons.
+/// Returns what stands below the reason of a failure: the marked lines of the file, facts, output, other reasons, and
+/// advice.
 pub(crate) fn details_of_cause(findings: &[RunFinding]) -> Vec<String> {
     let (mut lines, mut shown) = (Vec::new(), Vec::new());
     for reason in
@@ -160,6 +161,7 @@ pub(crate) fn details_of_cause(findings: &[RunFinding]) -> Vec<String> {
             }
         }
     }
+    lines.extend(of_kind(findings, RunFindingKind::Advice).map(|advice| format!("    {advice}")));
     lines
 }
 
@@ -242,22 +244,16 @@ pub(crate) fn format_number(value: f64) -> String {
     format!("{value:.digits$}")
 }
 
-/// Returns the step at which a run ended, if it did not pass.
+/// Returns the number and the location of the step at which a run ended, if it did not pass.
 pub(super) fn failed_step(report: &FullReport) -> String {
-    let last = report
-        .steps
-        .last()
-        .filter(|step| step.verdict != Verdict::Passed);
-    // A run continues after a broken rule. The first one is its reason, unless a later crash has replaced that.
-    let failed = match report.scheduler.violations.first() {
-        Some(first) if last.map(|step| &step.seen) != report.reason.as_ref() => {
-            report.steps.iter().find(|step| step.number == first.step)
-        }
-        _ => last,
+    let Some(step) = report.failed_step() else {
+        return String::new();
     };
-    failed.map_or_else(String::new, |step| {
-        format!(", step {} of {}", step.number, report.steps_total)
-    })
+    let position = format!(", step {} of {}", step.number, report.steps_total);
+    match &report.failed_step_location {
+        Some(location) => format!("{position} ({location})"),
+        None => position,
+    }
 }
 
 fn failure_line(report: &FullReport) -> String {

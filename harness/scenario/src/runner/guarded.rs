@@ -30,6 +30,7 @@ pub(super) fn complete(guard: &LiveRunGuard, report: &mut FullReport, difference
             ![
                 RunFindingKind::Cause,
                 RunFindingKind::Line,
+                RunFindingKind::Advice,
                 RunFindingKind::PassedJobs,
             ]
             .contains(&finding.kind)

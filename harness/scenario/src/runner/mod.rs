@@ -637,10 +637,11 @@ async fn finish(
     if report.verdict != Verdict::Skipped {
         report.spent = spent::so_far(report.took_ms);
     }
-    let words = match &report.reason {
-        Some(reason) => format!("`{}` {}: {reason}", report.scenario, report.verdict),
-        None => format!("`{}` {}", report.scenario, report.verdict),
-    };
+    let mut words = format!("`{}` {}", report.scenario, report.verdict);
+    // The summary has all other reasons, but leaves out skipped runs if there are many.
+    if let (Verdict::Skipped, Some(reason)) = (report.verdict, &report.reason) {
+        words += &format!(": {reason}");
+    }
     recorder.record(TimelineEventKind::RunEnded, None, words);
     report.again = folder.as_ref().and_then(ReportFolder::repeat_command);
     if let Some(reason) = report.reason.clone()

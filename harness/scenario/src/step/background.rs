@@ -91,6 +91,9 @@ pub(super) async fn stop(context: &StepContext<'_>) -> Result<String, StepError>
     if breaches.is_empty() {
         return Ok(counted(outcomes.len(), "workload") + ", no violation");
     }
+    if let Some(advice) = context.losses.advice() {
+        context.add_finding(advice);
+    }
     let words: Vec<_> = breaches.iter().map(|breach| breach.what.as_str()).collect();
     Err(StepError::Failed {
         why: words.join("; "),

@@ -74,7 +74,9 @@ impl Context {
     /// Returns the name of the cluster to use: the positional argument, if it was typed, else the value of
     /// `--cluster`, the environment or `rehearse.hcl`.
     pub fn cluster_name(&self, args: &names::ClusterName) -> Result<String, Failure> {
-        let positional = self.invocation.is_typed("name").then(|| args.name.clone());
+        // In a step of the tour, the invocation is that of `tour`, in which the name need not be typed.
+        let is_given = self.invocation.is_typed("name") || args.name != names::default_cluster();
+        let positional = is_given.then(|| args.name.clone());
         self.cluster_name_from(positional, args.by_option.cluster.as_ref())
     }
 

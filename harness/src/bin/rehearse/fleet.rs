@@ -75,7 +75,7 @@ impl FleetArgs {
                 OutputFormat::Json => {
                     output::json(&serde_json::json!({ "id": fleet.job_id(), "job": text }))
                 }
-                OutputFormat::Text => output::lines(&text),
+                OutputFormat::Text => output::text(&text),
             }
             output::message("dry run: add `--yes` to submit this job and collect the reports");
             return Ok(ExitCode::SUCCESS);

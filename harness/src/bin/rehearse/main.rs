@@ -28,12 +28,10 @@ use commands::{RehearseCommand, dispatch};
 use context::Context;
 use print::output::{self, OutputFormat};
 
-/// Test how a HashiCorp Nomad cluster handles failures, on local Docker, before you deploy it to
-/// AWS.
+/// Test Nomad jobs and clusters against failures, on your own machine.
 ///
-/// `rehearse up` starts 3 servers and 3 clients with mutual TLS, a gossip key and ACLs. `rehearse
-/// run` runs scenarios and measures what happens. `rehearse down` removes the cluster, and
-/// `rehearse sweep --images` its images.
+/// A cluster has 3 servers and 3 clients in Docker, with mutual TLS, a gossip key and ACLs. A
+/// scenario is a script that breaks it, and checks what happens. docs/commands.md lists every option.
 ///
 /// Exit codes: 0 passed (some may be skipped); 1 a bug in rehearse; 2 wrong command line or input; 10 a problem of this
 /// machine (Docker, disk, network); 20 the cluster did not come up; 30 failed; 31 inconclusive, or
@@ -43,7 +41,7 @@ use print::output::{self, OutputFormat};
 #[command(name = "rehearse", version, arg_required_else_help = true)]
 struct Cli {
     /// Output format.
-    #[arg(long, global = true, display_order = 900, value_enum, default_value_t = OutputFormat::Text)]
+    #[arg(long, global = true, display_order = 900, value_enum, value_name = "text|json", hide_possible_values = true, default_value_t = OutputFormat::Text)]
     format: OutputFormat,
     /// Print only results, warnings and errors, no progress.
     #[arg(long, short, global = true, display_order = 901)]

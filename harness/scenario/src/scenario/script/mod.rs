@@ -90,6 +90,18 @@ impl super::ScenarioSource {
     pub fn parse(&self, given: &BTreeMap<String, String>) -> ParsedScript {
         parse(&self.file, &self.text, self.folder.as_deref(), given)
     }
+
+    /// Returns the line at which a step begins. `index` is its position in [`Scenario::steps`].
+    #[doc(hidden)]
+    #[must_use]
+    pub fn line_of_step(&self, index: usize) -> Option<usize> {
+        let source = rehearse_hcl::without_mark(&self.text);
+        let body = text::parse_body(source).ok()?;
+        let blocks = body.get_blocks("scenario").next()?.body.blocks();
+        let mut steps = blocks.filter(|block| !OTHER_BLOCKS.contains(&block.ident.as_str()));
+        let span = steps.nth(index)?.ident.span();
+        Some(ScenarioProblem::at(&self.file, source, span, "").line)
+    }
 }
 
 impl Reader<'_> {

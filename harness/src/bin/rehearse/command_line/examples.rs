@@ -3,9 +3,7 @@
 
 /// The example in `rehearse --help`.
 const FIRST: &str = "Example:
-  rehearse up
-  rehearse run leader-failover --on default
-  rehearse down";
+  rehearse job test web.nomad.hcl";
 
 /// Each command, as it is typed after `rehearse`, with its example.
 pub const EXAMPLES: &[(&str, &str)] = &[
@@ -33,10 +31,10 @@ pub const EXAMPLES: &[(&str, &str)] = &[
     ("scenario show", "rehearse scenario show leader-failover"),
     ("scenario new", "rehearse scenario new mine"),
     ("scenario fmt", "rehearse scenario fmt --check scenarios"),
-    ("job", "rehearse job run jobs/whoami.nomad.hcl"),
+    ("job", "rehearse job test web.nomad.hcl"),
     (
         "conformance",
-        "rehearse conformance --filter deployment --on demo",
+        "rehearse conformance --filter deployment --cluster demo",
     ),
     ("top", "rehearse top demo --once"),
     ("proxy", "rehearse proxy demo -- pytest"),

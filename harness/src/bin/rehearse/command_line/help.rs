@@ -1,89 +1,141 @@
-//! The layout of the help: commands by task, and options under headings. `-h` fits on one screen; `--help` has
-//! everything.
+//! The layout of the help: commands by task, and options under headings. `-h` has what the guides use, and fits on one
+//! screen. `--help` has the rest, except for `run`.
 
 use clap::builder::StyledStr;
 use clap::{Arg, Command, CommandFactory as _};
 
+use crate::command_line::effect::is_in;
 use crate::command_line::examples;
 use crate::print::output;
 use crate::{Cli, fleet};
 
-/// The commands, by task.
-const TASKS: &[(&str, &str)] = &[
-    ("First steps", "tour doctor"),
-    (
-        "Scenarios",
-        "run matrix soak report compare scenario inject heal",
-    ),
-    (
-        "Clusters",
-        "up down ls status top ui env proxy logs exec stop start sweep",
-    ),
-    ("Jobs and Nomad", "job conformance"),
-    ("Terraform and AWS", "lint plan inventory pki lever"),
-    ("Settings and help", "config completions man"),
+/// The commands of `rehearse -h` by task, each row with its description.
+#[rustfmt::skip]
+const FIRST_COMMANDS: &[(&str, &[(&str, &str)])] = &[
+    ("Test", &[
+        ("job test", "Take your job files through rollouts, drains and failures"),
+        ("job check", "Check job files without a cluster"),
+        ("run", "Run a scenario: a scripted failure, such as a dead leader"),
+        ("scenario", "List the scenarios, or write your own"),
+        ("report open", "Show the last results"),
+    ]),
+    ("Use a cluster", &[
+        ("up, down, ls", "Start, remove and list clusters"),
+        ("env, ui", "Point `nomad` or your browser at one"),
+        ("status, logs", "Look at it"),
+        ("inject, heal", "Break it, and undo that"),
+    ]),
+    ("Get started", &[
+        ("tour", "Take a tour of five minutes"),
+        ("doctor", "Check what this machine lacks"),
+    ]),
 ];
+
+/// All commands by task, for `rehearse --help`.
+pub(super) const TASKS: &[(&str, &str)] = &[
+    ("Test", "job test, job check, run, scenario, report"),
+    (
+        "Use a cluster",
+        "up, down, ls, env, ui, status, logs, inject, heal, top, proxy, exec, stop, start",
+    ),
+    (
+        "Run jobs on it",
+        "job run, job status, job logs, job promote, job stop",
+    ),
+    ("Get started", "tour, doctor"),
+    (
+        "Test more, and compare",
+        "matrix, soak, inventory, compare, conformance",
+    ),
+    ("Terraform and AWS", "lint, plan, pki, lever"),
+    ("Maintenance", "sweep, config, completions, man"),
+];
+
+/// The options that `-h` shows. A command that is not listed shows all of its options.
+const SHORT_HELP: &[(&str, &str)] = &[
+    (
+        "job test",
+        "since render var request check nomad-var client-files skip-job like nomad-version report verbose",
+    ),
+    ("job run", "cluster var var-file nomad-var timeout"),
+    (
+        "run",
+        "var cluster seed repeat keep report verbose like nomad-version upgrade-to job from",
+    ),
+    (
+        "up",
+        "target like servers clients set nomad-version nomad-binary consul vault job from",
+    ),
+    (
+        "soak",
+        "for seed seeds without long-faults scheduler shrink cluster report nomad-version",
+    ),
+    ("conformance", "filter list cluster engine nomad-version"),
+    ("compare", "gate tolerance verbose html with"),
+];
+
+/// The options that `run --help` shows beside those of `-h` and those without a heading.
+const LONG_HELP_OF_RUN: &str =
+    "target servers clients set engine nomad-binary consul vault attach yes fleet";
 
 /// A command with more options than this gets headings.
 const OPTIONS_WITHOUT_HEADINGS: usize = 15;
 
-/// Each heading with the options that `-h` shows, and those that only `--help` shows. Other options are a command's
-/// own: they come first, and both show them.
-const HEADINGS: &[(&str, &str, &str)] = &[
-    (
-        "Options",
-        "",
-        "repeat keep-failed strict require-requests restart-engine-with allow-commands",
-    ),
+const YOUR_JOBS: &str = "Your jobs";
+const FROM_TERRAFORM: &str = "From Terraform";
+
+/// Each heading with its options. Other options are a command's own, and come first.
+pub(super) const HEADINGS: &[(&str, &str)] = &[
     (
         "Cluster",
-        "target servers clients",
-        "like arch server-arch client-arch agent-arch region datacenter data-size subnet timeout set",
+        "target like servers clients arch server-arch client-arch agent-arch region datacenter data-size subnet timeout set",
     ),
     (
         "Which Nomad runs",
-        "nomad-version nomad-binary",
-        "engine releases release-key license time-scale upgrade-to image base-image",
+        "nomad-version nomad-binary engine releases release-key license time-scale plant upgrade-to image base-image",
     ),
     (
         "Consul and Vault",
-        "",
         "consul consul-binary consul-version consul-key no-consul vault no-vault vault-binary vault-version vault-secret",
     ),
     (
-        "Your jobs",
-        "job request",
-        "job-var job-var-file nomad-var client-files host-volume acl-policy fact real-only job-network job-timeout new-version render since skip-job request-header request-expect check aim pull",
+        YOUR_JOBS,
+        "job job-var job-var-file nomad-var client-files host-volume acl-policy fact real-only job-network job-timeout \
+         new-version render since skip-job request request-header request-expect check aim pull",
     ),
     (
-        "From Terraform",
-        "from as-written",
-        "real-packages allow-host allow-failed-boot boot-image leave-out only-region open-ports static-join var-file assume download",
+        FROM_TERRAFORM,
+        "from as-written real-packages allow-host allow-failed-boot boot-image leave-out only-region open-ports \
+         static-join var-file assume download",
     ),
-    ("Upgrades", "", "snapshot agent-config"),
+    ("Upgrades", "snapshot agent-config"),
     (
         "On AWS",
-        "",
         "attach attach-tag ssh-config replace-job stop-machines yes",
     ),
-    (
-        fleet::HEADING,
-        "",
-        "fleet namespace node-pool program workers",
-    ),
+    (fleet::HEADING, "fleet namespace node-pool program workers"),
 ];
 
 /// The width of the list of commands.
 const COLUMNS: usize = 80;
+/// The width of a name in that list.
+const NAME_COLUMNS: usize = 13;
 
 /// Returns the definition of the command line, with its help.
 pub fn command() -> Command {
-    let command = with_options_arranged(examples::with_examples(Cli::command()));
+    complete_command().mut_subcommand("run", without_rare_options)
+}
+
+/// Like [`command`], but the long help has every option. This is for the manual pages and the reference.
+pub fn complete_command() -> Command {
+    let command = examples::with_examples(Cli::command())
+        .mut_subcommands(|sub| with_options_arranged(sub, ""));
     let header = *command.get_styles().get_header();
     let template = format!(
         "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n\n{{before-help}}{header}Options:{header:#}\n{{options}}{{after-help}}"
     );
-    let (short, long) = (names_by_task(&command), commands_by_task(&command));
+    let short = first_commands(&command);
+    let long = all_commands(&command);
     command
         .help_template(template)
         .before_help(short)
@@ -94,6 +146,12 @@ pub fn command() -> Command {
 pub fn subcommands(command: &Command) -> impl Iterator<Item = &Command> {
     let all = command.get_subcommands();
     all.filter(|sub| !sub.is_hide_set() && sub.get_name() != "help")
+}
+
+/// Returns the command with a name such as `job test`.
+pub(super) fn find<'c>(top: &'c Command, name: &str) -> Option<&'c Command> {
+    name.split(' ')
+        .try_fold(top, |command, word| command.find_subcommand(word))
 }
 
 pub fn about(command: &Command) -> String {
@@ -109,79 +167,98 @@ pub fn overview(command: &Command) -> StyledStr {
     let mut list = command.clone().help_template("Commands:\n{subcommands}");
     let list = list.render_help().ansi().to_string();
     match command.get_name() {
-        "rehearse" => format!("{}\n\n{PROXY} COMMAND", names_by_task(command).ansi()).into(),
+        "rehearse" => format!("{}\n{PROXY} COMMAND", first_commands(command).ansi()).into(),
         "job" => format!("{list}\n{PROXY} job COMMAND").into(),
         _ => list.trim_end().to_owned().into(),
     }
 }
 
-/// Returns one line for each task.
-fn names_by_task(command: &Command) -> StyledStr {
-    let header = command.get_styles().get_header();
-    let lines = TASKS
-        .iter()
-        .map(|(task, names)| format!("\n  {task:<18} {}", names.replace(' ', ", ")));
-    let lines: String = lines.collect();
-    format!("{header}Commands:{header:#} (`--help` describes them){lines}").into()
+fn first_commands(top: &Command) -> StyledStr {
+    const MORE: &str =
+        "`rehearse --help` adds the commands for AWS, CI matrices, soaks and maintenance.";
+    let mut paragraphs = Vec::new();
+    for (task, rows) in FIRST_COMMANDS {
+        let rows = rows.iter().map(|&(names, about)| (names, about.to_owned()));
+        paragraphs.push(paragraph(top, task, rows));
+    }
+    format!("{}\n\n{MORE}", paragraphs.join("\n")).into()
 }
 
-/// Returns a paragraph for each task, with a description of each command.
-fn commands_by_task(command: &Command) -> StyledStr {
-    let styles = command.get_styles();
-    let (header, literal) = (styles.get_header(), styles.get_literal());
-    let indent = " ".repeat(15);
+fn all_commands(top: &Command) -> StyledStr {
+    let described = |name: &'static str| (name, find(top, name).map(about).unwrap_or_default());
     let mut paragraphs = Vec::new();
     for (task, names) in TASKS {
-        let mut paragraph = format!("{header}{task}:{header:#}");
-        for name in names.split(' ') {
-            let about = command.find_subcommand(name).map(about).unwrap_or_default();
-            let wrapped = output::wrap(&about, COLUMNS - indent.len()).join(&format!("\n{indent}"));
-            paragraph.push_str(&format!("\n  {literal}{name:<12}{literal:#} {wrapped}"));
-        }
-        paragraphs.push(paragraph);
+        paragraphs.push(paragraph(top, task, names.split(", ").map(described)));
     }
     paragraphs.join("\n\n").into()
 }
 
-fn with_options_arranged(command: Command) -> Command {
-    let has_headings = command.get_arguments().count() > OPTIONS_WITHOUT_HEADINGS;
-    let is_up = command.get_name() == "up";
-    let is_run = has_headings && command.get_name() == "run";
-    let is_job_test = command.get_name() == "test";
-    let arranged = command.mut_args(|arg| {
-        let arg = with_short_help(arg);
-        match arg.get_long() {
-            // For `run`, these are the variables of scenarios.
-            Some("var") if is_up => arg.help_heading("From Terraform").hide_short_help(true),
-            Some("var") if is_run => arg.long_help("Set a variable of the scenarios, or of the configuration of `--from`. May be repeated").hide_short_help(true),
-            Some("from") if is_run => arg.help_heading("Cluster"),
-            Some("as-written") if is_run => arg.help_heading("From Terraform").hide_short_help(true),
-            Some("since" | "strict" | "check" | "job-var") if is_run => with_heading(arg).hide_short_help(false),
-            Some("jobs" | "seed" | "report" | "servers" | "clients") if is_run => with_heading(arg).hide_short_help(true),
-            Some("since" | "skip-job" | "fail-on" | "var" | "nomad-var" | "client-files" | "allow-host" | "job-network") if is_job_test => arg.help_heading("Your jobs"),
-            Some("var-file") if is_job_test => arg.help_heading("Your jobs").hide_short_help(true),
-            Some("seed" | "report" | "target" | "servers" | "clients") if is_job_test => with_heading(arg).hide_short_help(true),
-            _ if has_headings => with_heading(arg),
-            _ => arg,
-        }
-    });
-    arranged.mut_subcommands(with_options_arranged)
+/// Returns the name of a task, and below it its commands with their descriptions.
+fn paragraph(
+    top: &Command,
+    task: &str,
+    rows: impl Iterator<Item = (&'static str, String)>,
+) -> String {
+    let header = top.get_styles().get_header();
+    let literal = top.get_styles().get_literal();
+    let indent = " ".repeat(NAME_COLUMNS + 3);
+    let mut text = format!("{header}{task}:{header:#}");
+    for (name, about) in rows {
+        let wrapped = output::wrap(&about, COLUMNS - indent.len()).join(&format!("\n{indent}"));
+        text += &format!("\n  {literal}{name:<NAME_COLUMNS$}{literal:#} {wrapped}");
+    }
+    text
 }
 
-fn with_heading(arg: Arg) -> Arg {
-    let is_in = |names: &str| names.split(' ').any(|name| Some(name) == arg.get_long());
-    let mut headings = HEADINGS.iter();
-    let Some(&(heading, _, rare)) = headings.find(|(_, common, rare)| is_in(common) || is_in(rare))
-    else {
-        return arg;
-    };
-    let is_rare = is_in(rare) || arg.is_hide_short_help_set();
-    let own = arg.get_help_heading().is_some() || heading == "Options";
-    if own {
-        arg.hide_short_help(is_rare)
-    } else {
-        arg.help_heading(heading).hide_short_help(is_rare)
+/// `parents` are the names before that of the command, each with a blank after it.
+fn with_options_arranged(command: Command, parents: &str) -> Command {
+    let name = format!("{parents}{}", command.get_name());
+    let has_headings = command.get_arguments().count() > OPTIONS_WITHOUT_HEADINGS;
+    let short_help = SHORT_HELP.iter().find(|(listed, _)| *listed == name);
+    let arranged = command.mut_args(|arg| {
+        let mut arg = with_short_help(arg);
+        let Some(option) = arg.get_long().map(str::to_owned) else {
+            return arg;
+        };
+        if let Some((_, shown)) = short_help {
+            arg = arg.hide_short_help(!is_in(shown, &option));
+        }
+        if has_headings && arg.get_help_heading().is_none() {
+            arg = arg.help_heading(heading(&name, &option));
+        }
+        if name == "run" && option == "var" {
+            arg = arg.long_help("Set a variable of the scenarios, or of the configuration of `--from`. May be repeated");
+        }
+        arg
+    });
+    arranged.mut_subcommands(|sub| with_options_arranged(sub, &format!("{name} ")))
+}
+
+fn heading(command: &str, option: &str) -> Option<&'static str> {
+    match (command, option) {
+        ("up", "var") => Some(FROM_TERRAFORM),
+        ("job test", "var" | "var-file" | "allow-host" | "fail-on") => Some(YOUR_JOBS),
+        _ => {
+            let found = HEADINGS.iter().find(|(_, options)| is_in(options, option));
+            found.map(|(heading, _)| *heading)
+        }
     }
+}
+
+/// Keeps `run --help` about scenarios.
+fn without_rare_options(run: Command) -> Command {
+    const MORE: &str = "`run` has more options for clusters, your jobs, Terraform, AWS and fleets: see docs/commands.md.";
+    let example = run.get_after_help().cloned().unwrap_or_default();
+    let run = run.mut_args(|arg| {
+        let is_listed = arg
+            .get_long()
+            .is_some_and(|option| is_in(LONG_HELP_OF_RUN, option));
+        let is_rare =
+            arg.get_help_heading().is_some() && arg.is_hide_short_help_set() && !is_listed;
+        // Not `hide`: `rehearse.hcl` and the environment cannot set a hidden option.
+        arg.hide_long_help(is_rare)
+    });
+    run.after_long_help(format!("{MORE}\n\n{example}"))
 }
 
 /// Gives `-h` only the beginning of an option's description: no further sentences, examples or remarks.
@@ -222,16 +299,38 @@ mod tests {
 
     #[test]
     fn every_command_has_one_task() {
-        let mut listed: Vec<&str> = TASKS
-            .iter()
-            .flat_map(|(_, names)| names.split(' '))
-            .collect();
-        let cli = Cli::command();
-        let shown = cli.get_subcommands().filter(|sub| !sub.is_hide_set());
-        let mut shown: Vec<&str> = shown.map(Command::get_name).collect();
+        let mut listed = Vec::from_iter(TASKS.iter().flat_map(|(_, names)| names.split(", ")));
+        let top = Cli::command();
+        let mut shown = Vec::from_iter(subcommands(&top).map(|sub| sub.get_name().to_owned()));
+        shown.retain(|name| name != "job");
+        let of_job = subcommands(find(&top, "job").unwrap());
+        shown.extend(of_job.map(|sub| format!("job {}", sub.get_name())));
         listed.sort_unstable();
         shown.sort_unstable();
         assert_eq!(listed, shown);
+    }
+
+    #[test]
+    fn the_tables_name_only_commands_and_options_that_exist() {
+        let top = Cli::command();
+        for (names, _) in FIRST_COMMANDS.iter().flat_map(|(_, rows)| *rows) {
+            for name in names.split(", ") {
+                assert!(find(&top, name).is_some(), "{name}");
+            }
+        }
+        for (name, options) in SHORT_HELP.iter().chain(&[("run", LONG_HELP_OF_RUN)]) {
+            let args = find(&top, name).expect(name).get_arguments();
+            let known = Vec::from_iter(args.filter_map(Arg::get_long));
+            for option in options.split(' ') {
+                assert!(known.contains(&option), "{name} --{option}");
+            }
+        }
+    }
+
+    #[test]
+    fn the_first_help_needs_no_wide_terminal() {
+        let help = command().term_width(SCREEN.0).render_help().to_string();
+        assert!(help.lines().all(|line| line.len() <= COLUMNS), "{help}");
     }
 
     #[test]

@@ -32,10 +32,7 @@ pub fn for_missing_cluster(missing: &str, top: &Command, context: &Context) -> V
     let for_jobs = top
         .find_subcommand("job")
         .and_then(|job| job.find_subcommand(command));
-    let is_by_option = ["cluster", "on"]
-        .iter()
-        .any(|option| context.invocation.is_typed(option));
-    if !is_named || is_by_option {
+    if !is_named || context.invocation.is_typed("cluster") {
         return notes;
     }
     let role = missing.trim_end_matches(|sign: char| !sign.is_alphabetic());

@@ -6,6 +6,8 @@ pub mod effect;
 mod examples;
 pub mod help;
 pub mod hints;
+#[cfg(test)]
+mod reference;
 pub mod repeat;
 pub mod secrets;
 pub mod settings;

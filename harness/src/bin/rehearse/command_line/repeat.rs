@@ -7,7 +7,7 @@ use super::effect::{CommandInvocation, is_in};
 use super::secrets;
 
 /// Options that do not change a single run, and the confirmation `--yes`.
-const WITHOUT: &str = "seed seeds repeat report list print format quiet keep-failed verbose yes \
+const WITHOUT: &str = "seed seeds repeat report list print format quiet keep verbose yes \
                        fleet namespace node-pool program workers share";
 const NOT_FOR_ONE_RUN: &str = "jobs for without long-faults scheduler shrink";
 
@@ -175,6 +175,9 @@ mod tests {
             of(&secrets.split(' ').collect::<Vec<_>>()),
             r#" --job j --job-var n=1 --nomad-var a:user="${SECRET_USER:?}" --nomad-var b:user="${SECRET_USER_2:?}" --request u --request-header Cookie:"${SECRET_COOKIE:?}" --request-header Host:h"#
         );
-        assert_eq!(of(&["soak", "--for", "1m", "--on", "mine"]), " --on mine");
+        assert_eq!(
+            of(&["soak", "--for", "1m", "--on", "mine"]),
+            " --cluster mine"
+        );
     }
 }

@@ -130,8 +130,8 @@ fn for_option(path: &str, command: &Command, word: &str) -> Option<String> {
         return None;
     }
     let shown = command.get_arguments().filter(|arg| !arg.is_hide_set());
-    let options = shown.filter_map(Arg::get_long_and_visible_aliases);
-    match mistyped(name, options.flatten()) {
+    let options = shown.filter_map(Arg::get_long);
+    match mistyped(name, options) {
         // It is after `--`.
         Some(option) if typed.strip_prefix("--") == Some(option) => None,
         Some(option) if option == name => Some(format!("write two plain dashes: '--{option}'")),
@@ -263,7 +263,7 @@ mod tests {
         ] {
             let text = message(line);
             assert!(
-                text.contains("First steps") && !text.contains("tip:"),
+                text.contains("Get started") && !text.contains("tip:"),
                 "{text}"
             );
         }

@@ -88,7 +88,7 @@ fn script(shell: Shell) -> String {
             let mut completed = String::new();
             for line in script.lines() {
                 completed.push_str(line);
-                let names_a_cluster = line.contains(" -l cluster ") || line.contains(" -l on ");
+                let names_a_cluster = line.contains(" -l cluster ");
                 if names_a_cluster && line.ends_with(" -r") {
                     completed.push_str(" -f -a '(__rehearse_names)'");
                 }
@@ -167,7 +167,7 @@ fn next(typed: &[String], known: &Known) -> Vec<String> {
         };
     }
     if let Some(option) = needs_value {
-        let names_a_cluster = [Some(CLUSTER), Some("on")].contains(&option.get_long());
+        let names_a_cluster = option.get_long() == Some(CLUSTER);
         return if names_a_cluster {
             known.cluster_names()
         } else {
@@ -193,7 +193,7 @@ fn next(typed: &[String], known: &Known) -> Vec<String> {
 fn option<'c>(command: &'c Command, word: &str) -> Option<&'c Arg> {
     let long = word.strip_prefix("--")?;
     let option = command.get_arguments().find(|arg| {
-        let aliases = arg.get_visible_aliases().unwrap_or_default();
+        let aliases = arg.get_all_aliases().unwrap_or_default();
         arg.get_long() == Some(long) || aliases.contains(&long)
     })?;
     option.get_action().takes_values().then_some(option)

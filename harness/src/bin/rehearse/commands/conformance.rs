@@ -34,7 +34,7 @@ pub struct ConformanceArgs {
     #[arg(long)]
     list: bool,
     /// Check this cluster, and keep it [default: a new cluster, removed afterwards].
-    #[arg(long, visible_alias = "cluster", value_name = "NAME")]
+    #[arg(long = "cluster", alias = "on", value_name = "NAME")]
     on: Option<String>,
     /// Number of checks to run at the same time.
     #[arg(long, value_name = "NUMBER", default_value_t = 6)]

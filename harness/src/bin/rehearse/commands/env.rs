@@ -1,13 +1,16 @@
 //! `rehearse env`.
 
+use std::collections::BTreeMap;
 use std::process::ExitCode;
 
 use clap::ValueEnum;
 use nomad_harness::failure::Failure;
 use nomad_harness::runs::{nomad_variables, working_server};
-use rehearse_nomad::target::Target as _;
+use rehearse_cluster::local::LocalCluster;
+use rehearse_nomad::spec::{AgentName, Role};
+use rehearse_nomad::target::{AgentInfo, Target as _};
 
-use crate::context::Context;
+use crate::context::{Context, variable};
 use crate::options::names;
 use crate::print::output::{self, OutputFormat};
 
@@ -61,9 +64,7 @@ pub async fn run(args: EnvArgs, context: &Context) -> Result<ExitCode, Failure> 
         }
         _ => return Err(Failure::input("`env` takes only one agent")),
     };
-    let mut variables = nomad_variables(&cluster, &agent);
-    // Makes this cluster the default for other `rehearse` commands in this shell.
-    variables.insert("REHEARSE_CLUSTER", cluster.name().to_owned());
+    let variables = shell_variables(&cluster, &agent);
     match context.format {
         OutputFormat::Json => output::json(&variables),
         OutputFormat::Text => {
@@ -75,6 +76,53 @@ pub async fn run(args: EnvArgs, context: &Context) -> Result<ExitCode, Failure> 
         }
     }
     Ok(ExitCode::SUCCESS)
+}
+
+fn shell_variables(cluster: &LocalCluster, agent: &AgentInfo) -> BTreeMap<&'static str, String> {
+    let mut variables = nomad_variables(cluster, agent);
+    // The hints link to the agent's web UI, which rejects a browser without a client certificate.
+    variables.insert("NOMAD_CLI_SHOW_HINTS", "false".to_owned());
+    // Makes this cluster the default for other `rehearse` commands in this shell.
+    variables.insert("REHEARSE_CLUSTER", cluster.name().to_owned());
+    variables
+}
+
+/// Returns the agent whose address the user's shell has.
+fn agent_in_shell(cluster: &LocalCluster) -> Option<&AgentInfo> {
+    let address = variable("NOMAD_ADDR")?;
+    let agents = cluster.agents();
+    agents.iter().find(|agent| agent.api_addr == address)
+}
+
+/// Returns the names of the variables that the user's shell has for this cluster.
+pub fn variables_in_shell(cluster: &LocalCluster) -> Vec<&'static str> {
+    let Some(agent) = agent_in_shell(cluster) else {
+        return Vec::new();
+    };
+    let mut variables = shell_variables(cluster, agent);
+    variables.retain(|name, value| std::env::var(name).is_ok_and(|set| set == *value));
+    variables.into_keys().collect()
+}
+
+/// Says how to switch to another server, if the user's shell has the address of one of the `affected` agents.
+pub fn suggest_other_server(cluster: &LocalCluster, affected: &[AgentName]) {
+    let Some(agent) = agent_in_shell(cluster) else {
+        return;
+    };
+    let is_other_server =
+        |other: &AgentInfo| other.role == Role::Server && !affected.contains(&other.name);
+    if !affected.contains(&agent.name) || !cluster.agents().iter().any(is_other_server) {
+        return;
+    }
+
+    output::progress(&format!(
+        "note: NOMAD_ADDR is the address of `{}`; if `nomad` gets no response, switch to another server",
+        agent.name
+    ));
+    output::progress(&format!(
+        "  hint: eval \"$(rehearse env {})\"",
+        cluster.name()
+    ));
 }
 
 impl Shell {

@@ -18,7 +18,7 @@ use crate::print::output::{self, OutputFormat};
 
 /// Break agents of a running cluster. `heal` undoes it.
 ///
-/// The fault stays until `rehearse heal`, or until the next `run --on`. Exit code 31 if it had no
+/// The fault stays until `rehearse heal`, or until the next `run --cluster`. Exit code 31 if it had no
 /// effect that could be seen.
 #[derive(clap::Args)]
 pub struct InjectArgs {
@@ -86,6 +86,7 @@ pub async fn run(args: InjectArgs, context: &Context) -> Result<ExitCode, Failur
                 "injected `{fault}` into {agents} of cluster `{name}` ({engine})"
             ));
             output::progress(&format!("  to undo it: {undo}"));
+            super::env::suggest_other_server(&cluster, &picked);
         }
     }
     Ok(ExitCode::SUCCESS)

@@ -5,6 +5,7 @@ use std::process::ExitCode;
 
 use nomad_harness::failure::Failure;
 
+use crate::command_line::help;
 use crate::print::output;
 
 /// Write manual pages to a directory: `rehearse.1`, and one for each command.
@@ -18,8 +19,7 @@ pub struct ManArgs {
 pub fn run(args: &ManArgs) -> Result<ExitCode, Failure> {
     let shown = args.dir.display();
     let made = std::fs::create_dir_all(&args.dir);
-    let written = made
-        .and_then(|()| clap_mangen::generate_to(crate::command_line::help::command(), &args.dir));
+    let written = made.and_then(|()| clap_mangen::generate_to(help::complete_command(), &args.dir));
     written.map_err(|error| Failure::input(format!("cannot write to `{shown}`: {error}")))?;
     output::text(&format!(
         "wrote rehearse.1 and a page for each command to `{shown}`"
@@ -39,11 +39,14 @@ mod tests {
             dir: folder.clone(),
         })
         .unwrap();
-        let cli = crate::command_line::help::command();
+        let cli = help::command();
         for command in cli.get_subcommands().filter(|sub| !sub.is_hide_set()) {
             let page = folder.join(format!("rehearse-{}.1", command.get_name()));
             let text = std::fs::read_to_string(&page).unwrap();
             assert!(text.contains(".SH NAME"), "{text}");
         }
+        // `run --help` leaves out this option.
+        let run = std::fs::read_to_string(folder.join("rehearse-run.1")).unwrap();
+        assert!(run.contains("Number of workers"), "{run}");
     }
 }

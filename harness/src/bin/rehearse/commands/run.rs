@@ -40,7 +40,7 @@ pub struct RunArgs {
     #[command(flatten)]
     which: ScenarioArgs,
     /// Only list the scenarios.
-    #[arg(long, hide_short_help = true)]
+    #[arg(long)]
     list: bool,
     /// Where the cluster runs. With `aws` and `nomad`, it is a dry run without `--yes` [default:
     /// docker; process if there is no Docker daemon].
@@ -59,7 +59,7 @@ pub struct RunArgs {
     /// Run on this cluster, and keep it [default: new clusters, removed afterwards]. If a job of
     /// yours has the same ID as a scenario's job, it is replaced during the run and registered
     /// again after it.
-    #[arg(long, visible_alias = "cluster", value_name = "NAME")]
+    #[arg(long = "cluster", alias = "on", value_name = "NAME")]
     on: Option<String>,
     /// Use up to N clusters at the same time; fewer if this machine is too small.
     #[arg(long, value_name = "N", default_value_t = 1, conflicts_with = "on", value_parser = cluster_count)]
@@ -78,7 +78,7 @@ pub struct RunArgs {
     #[arg(long)]
     allow_commands: bool,
     /// If a run does not pass, stop there and keep the cluster and its jobs.
-    #[arg(long)]
+    #[arg(long = "keep", alias = "keep-failed")]
     keep_failed: bool,
     /// Exit with 31 if a scenario was skipped, the agents were simulated, a job needs an assumption, or
     /// `--from` may not come up on AWS.
@@ -265,7 +265,7 @@ fn repeated(scenarios: &[(String, Scenario)], times: u64, first_seed: u64) -> Ve
 fn check_combination(args: &RunArgs, live: bool) -> Result<(), Failure> {
     if live && (args.on.is_some() || args.jobs > 1 || args.fleet.fleet) {
         return Err(Failure::input(
-            "`--on`, `--jobs` and `--fleet` do not work with a live cluster (`--target aws` or `--target nomad`)",
+            "`--cluster`, `--jobs` and `--fleet` do not work with a live cluster (`--target aws` or `--target nomad`)",
         ));
     }
     if args.upgrade.snapshot.is_some() && (live || args.fleet.fleet) {
@@ -333,8 +333,7 @@ async fn spread(
     context: &Context,
 ) -> Result<ExitCode, Failure> {
     if args.watched.has_jobs() || args.on.is_some() {
-        let problem =
-            "`--fleet` cannot be combined with `--job` or `--on`: its workers create new clusters";
+        let problem = "`--fleet` cannot be combined with `--job` or `--cluster`: its workers create new clusters";
         return Err(Failure::input(problem));
     }
     if let Some(file) = runs

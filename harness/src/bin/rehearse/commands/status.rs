@@ -10,6 +10,7 @@ use rehearse_nomad::client::types::{AutopilotHealth, Members, NodeStub, RaftConf
 use rehearse_nomad::client::{Api, ApiError, Query};
 use rehearse_nomad::companion::{Companion, Product};
 use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::escape;
 use rehearse_nomad::target::{AgentState, Target as _};
 use serde::Serialize;
 
@@ -223,7 +224,7 @@ async fn query(name: &str, api: &Api) -> Result<Nomad, ApiError> {
 impl Status {
     fn text(&self) -> String {
         let head = format!("cluster `{}`: {}", self.name, self.engine.label());
-        let mut parts = vec![output::sentence(&head)];
+        let mut parts = vec![escape::line(&head)];
         let rows: Vec<Vec<String>> = self.agents.iter().map(AgentRow::cells).collect();
         parts.push(output::table(
             &["Agent", "Process", "Arch", "Address", "API"],
@@ -274,10 +275,10 @@ impl AgentRow {
 
 impl Nomad {
     fn text(&self, agents: &[AgentRow]) -> Vec<String> {
-        let mut parts = vec![output::sentence(&self.summary())];
+        let mut parts = vec![escape::line(&self.summary())];
         if let Some(trouble) = &self.trouble {
             let text = format!("some information is missing: {trouble}");
-            parts.push(output::sentence(&text));
+            parts.push(escape::line(&text));
         }
         let rows: Vec<Vec<String>> = self.members.own().map(|m| self.member(m)).collect();
         let head = [

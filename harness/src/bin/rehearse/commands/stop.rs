@@ -42,11 +42,14 @@ pub async fn run(args: StopArgs, context: &Context) -> Result<ExitCode, Failure>
     }
     match context.format {
         OutputFormat::Json => output::json(&serde_json::json!({ "stopped": agents })),
-        OutputFormat::Text => output::line(&format!(
-            "stopped {} of cluster `{}`",
-            quoted(&agents),
-            selected.cluster
-        )),
+        OutputFormat::Text => {
+            output::line(&format!(
+                "stopped {} of cluster `{}`",
+                quoted(&agents),
+                selected.cluster
+            ));
+            super::env::suggest_other_server(&cluster, &agents);
+        }
     }
     Ok(ExitCode::SUCCESS)
 }

@@ -7,6 +7,7 @@ use std::process::ExitCode;
 use clap::FromArgMatches as _;
 use nomad_harness::failure::Failure;
 use rehearse_nomad::exit::Exit;
+use rehearse_nomad::target::Target as _;
 
 use crate::commands::dispatch;
 use crate::context::Context;
@@ -59,10 +60,14 @@ const STEPS: &[TourStep] = &[
         command: &["job", "run", "JOB", "--cluster", "NAME"],
     },
     TourStep {
+        about: "This opens Nomad's web UI in your browser, where you can look at the job.",
+        command: &["ui", "NAME"],
+    },
+    TourStep {
         about: "This kills the leader, while clients write and send requests. The other \
                 servers notice within 1 to 2 s and elect a new leader. The service keeps \
                 responding.",
-        command: &["run", "leader-failover", "--on", "NAME"],
+        command: &["run", "leader-failover", "--cluster", "NAME"],
     },
     TourStep {
         about: "This shows the cluster afterwards. Without `--once`, it is live until you \
@@ -75,6 +80,13 @@ const LAST: TourStep = TourStep {
     about: "This removes everything: agents, data and keys.",
     command: &["down", "NAME"],
 };
+
+/// What the reader can do after the tour.
+const ENDING: &str = "
+That was the tour. To see the report of the run, type `rehearse report open`.
+Now try your own jobs:
+  rehearse job test DIR         # tests the job files in a directory
+  rehearse scenario new NAME    # writes a scenario for you to edit";
 
 /// Runs the command.
 pub async fn run(args: TourArgs, context: &Context) -> Result<ExitCode, Failure> {
@@ -130,10 +142,7 @@ impl Tour<'_> {
         if code != ExitCode::SUCCESS {
             return removed.and(Ok(code));
         }
-        output::text(
-            "\nThat was the tour. To see the report of the run, type `rehearse report open`.\n\
-             Next: `rehearse up`, and the chapters in docs/nomad-101.",
-        );
+        output::text(ENDING);
         removed
     }
 
@@ -146,6 +155,9 @@ impl Tour<'_> {
                 () = signals::interrupted() => return Ok(Exit::Interrupted.into()),
             }
         }
+        if step.command[0] == "ui" {
+            return self.show_ui(step).await;
+        }
         let command = self.run_command(step);
         // `up` handles interrupts itself, so it is not cancelled.
         if step.command[0] == "up" {
@@ -154,6 +166,26 @@ impl Tour<'_> {
         tokio::select! {
             outcome = command => outcome,
             () = signals::interrupted() => Ok(Exit::Interrupted.into()),
+        }
+    }
+
+    /// Serves the web UI until Enter is pressed.
+    async fn show_ui(&self, step: &TourStep) -> Result<ExitCode, Failure> {
+        let is_simulated = self.context.open(&self.args.name).await?.engine().simulated;
+        if is_simulated {
+            output::line("This step is skipped, because simulated agents have no web UI.");
+            return Ok(ExitCode::SUCCESS);
+        }
+        if self.args.yes {
+            output::line("This step is skipped, because `--yes` does not wait for you.");
+            return Ok(ExitCode::SUCCESS);
+        }
+
+        output::line("Press Enter again to close the UI and go on.");
+        tokio::select! {
+            // `ui` succeeds when it is interrupted.
+            outcome = self.run_command(step) => outcome.map(|_| Exit::Interrupted.into()),
+            () = enter() => Ok(ExitCode::SUCCESS),
         }
     }
 
@@ -180,7 +212,6 @@ impl Tour<'_> {
             "    (Enter)"
         };
         let about = format!("[{number}/{}] {}", STEPS.len() + 1, step.about);
-        let about = output::sentence(&about);
         output::text(&format!("\n{about}\n\n$ rehearse {command}{prompt}"));
     }
 

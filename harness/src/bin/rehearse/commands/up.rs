@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use clap::builder::FalseyValueParser;
 use nomad_harness::deploy::{self, JobStartOutcome};
 use nomad_harness::failure::Failure;
+use nomad_harness::host::CallingProgram;
 use nomad_harness::runs::differences;
 use nomad_harness::up;
 use rehearse_cluster::local::{ClusterRequest, LocalCluster};
@@ -25,7 +26,7 @@ use crate::options::names;
 use crate::options::network::NetworkArgs;
 use crate::options::upgrade::{check_region, read_snapshot};
 use crate::print::output::{self, OutputFormat};
-use crate::print::terminal::strict_exit;
+use crate::print::terminal::{TerminalPrinter, strict_exit};
 
 /// Start a secured cluster, and wait until it is ready.
 #[derive(clap::Args)]
@@ -114,13 +115,15 @@ pub async fn run(mut args: UpArgs, context: &Context) -> Result<ExitCode, Failur
     if terraform.is_none() {
         jobs.files.add_companions(&request);
     }
-    let started = up::start(
-        request,
-        terraform.as_ref(),
-        Some(&jobs.files),
-        &context.host(),
-    )
-    .await?;
+    let host = CallingProgram {
+        printer: if args.verbose {
+            &TerminalPrinter::VERBOSE
+        } else {
+            &TerminalPrinter::DETAILED
+        },
+        ..context.host()
+    };
+    let started = up::start(request, terraform.as_ref(), Some(&jobs.files), &host).await?;
     let ready_after = start.elapsed();
     if !jobs.files.jobs.is_empty()
         && let Some(warning) = started.cluster.open_network_warning().await
@@ -172,29 +175,16 @@ fn report(
         output::line(rehearse_cluster::local::snapshot::NOTE);
     }
     for job in jobs {
-        output::lines(&job.text(verbose));
+        output::text(&job.text(verbose));
     }
     let name = cluster.name();
-    let argument = if name == names::default_cluster() {
-        String::new()
-    } else {
-        format!(" {name}")
-    };
     let after = format!("after {:.1} s", after.as_secs_f64());
     let state = match coverage.and_then(ConfigurationCoverage::why_not_ready) {
         Some(why) => format!("started {after}, but {why}"),
         None => format!("is ready {after}"),
     };
-    let access = if cluster.is_tunnelled() {
-        format!("rehearse proxy{argument} -- COMMAND    # for nomad and Terraform")
-    } else {
-        format!("eval \"$(rehearse env{argument})\"    # then nomad and Terraform use it")
-    };
-    output::text(&format!(
-        "cluster `{name}` {state}: {}, {}, {}{}\n  \
-         {access}\n  \
-         rehearse status{argument}\n  \
-         rehearse down{argument}",
+    output::line(&format!(
+        "cluster `{name}` {state}: {}, {}, {}{}",
         counted(cluster, Role::Server),
         counted(cluster, Role::Client),
         regions(cluster),
@@ -204,9 +194,33 @@ fn report(
                 .map(|label| format!(", {label}"))
                 .unwrap_or_default(),
     ));
-    if let Some((adoption, coverage)) = from {
-        output::lines(&differences::tested(adoption, coverage, verbose));
+    for command in next_commands(cluster) {
+        output::line(&format!("  {command}"));
     }
+    if let Some((adoption, coverage)) = from {
+        output::text(&differences::tested(adoption, coverage, verbose));
+    }
+}
+
+/// Returns the commands with which the user can go on.
+fn next_commands(cluster: &LocalCluster) -> Vec<String> {
+    let argument = if cluster.name() == names::default_cluster() {
+        String::new()
+    } else {
+        format!(" {}", cluster.name())
+    };
+    let mut commands = vec![if cluster.is_tunnelled() {
+        format!("rehearse proxy{argument} -- COMMAND    # for nomad and Terraform")
+    } else {
+        format!("eval \"$(rehearse env{argument})\"    # then nomad and Terraform use it")
+    }];
+    // Simulated agents have no web UI.
+    if !cluster.engine().simulated {
+        commands.push(format!("rehearse ui{argument}    # opens Nomad's web UI"));
+    }
+    commands.push(format!("rehearse status{argument}"));
+    commands.push(format!("rehearse down{argument}"));
+    commands
 }
 
 /// Lists the regions, if there are several.

@@ -33,7 +33,7 @@ pub struct ClusterArgs {
     /// Where the Nomad binary comes from: auto, simulator, binary, release, image.
     #[arg(long, default_value_t = EngineKind::Auto)]
     engine: EngineKind,
-    /// Nomad version: the release to download, the version that the binary must have, or the one that
+    /// Nomad version. It is the release to download, the version that the binary must have, or the one that
     /// simulated agents follow (1.8.0 to 2.0.5) [default: the newest]
     #[arg(long, value_name = "VERSION", value_parser = rehearse_cluster::engine::parse_version)]
     nomad_version: Option<semver::Version>,

@@ -22,7 +22,7 @@ pub struct BootArgs {
     #[arg(long, value_name = "HOST[=URL]")]
     allow_host: Vec<AllowedHost>,
     /// Start the secured cluster even if the configuration does not boot as it is written.
-    #[arg(long, conflicts_with = "as_written", hide_short_help = true, value_parser = FalseyValueParser::new())]
+    #[arg(long, conflicts_with = "as_written", value_parser = FalseyValueParser::new())]
     allow_failed_boot: bool,
     /// Say what a machine's image is: `ami-1=packer/nomad.pkr.hcl`, or a public system, as in
     /// `ami-1=ubuntu:24.04`. May be repeated. Without an ID, it is the container image in which all user

@@ -4,7 +4,7 @@
 use std::sync::OnceLock;
 
 use nomad_harness::failure::Failure;
-use nomad_harness::settings::CLUSTER;
+use nomad_harness::settings::{CLUSTER, key_of};
 
 /// The built-in default name of a cluster.
 pub const DEFAULT: &str = "default";
@@ -46,7 +46,8 @@ pub struct ClusterName {
     pub by_option: ClusterOption,
 }
 
-/// Returns whether an argument takes the name of a cluster.
+/// Returns whether an argument takes the name of a cluster, and falls back to the default one. `run --cluster` does
+/// not: its key is `on`.
 pub fn is_cluster(arg: &clap::Arg) -> bool {
     let by_default = arg
         .get_default_values()
@@ -54,7 +55,7 @@ pub fn is_cluster(arg: &clap::Arg) -> bool {
         .any(|value| *value == default_cluster());
     let is_positional =
         arg.is_positional() && (takes_agents(arg) || (by_default && arg.get_id() == "name"));
-    is_positional || arg.get_long() == Some(CLUSTER)
+    is_positional || key_of(arg).as_deref() == Some(CLUSTER)
 }
 
 /// Returns whether an argument takes names of agents.

@@ -6,3 +6,4 @@ pub mod output;
 mod paint;
 pub mod terminal;
 pub mod view;
+mod wrapping;

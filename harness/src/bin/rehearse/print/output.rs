@@ -2,10 +2,10 @@
 //!
 //! Text that comes from users' files, clusters or AWS is escaped. [`line()`], [`message`] and [`table`] escape it
 //! themselves, line breaks included. Callers of [`text`] must pass each line through `escape::line` first, so that a
-//! name with a line break cannot start a new line.
+//! name with a line break cannot start a new line. On a terminal, all text is wrapped and coloured by [`styled`].
 
 use std::fs::File;
-use std::io::{ErrorKind, IsTerminal as _, Write as _};
+use std::io::{ErrorKind, IsTerminal, Write as _};
 use std::os::fd::AsFd as _;
 use std::process::ExitCode;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -19,7 +19,7 @@ use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
 use serde::Serialize;
 
-use crate::print::paint;
+use crate::print::{paint, wrapping};
 
 /// Output format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -40,12 +40,25 @@ pub fn write_error() -> Option<&'static std::io::Error> {
 
 /// Prints lines of text. A closed pipe, as after `| head`, is not an error.
 pub fn text(text: &str) {
-    print(&paint::out(escape::lines(text)));
+    let columns = terminal_columns();
+    print(&styled(&escape::lines(text), columns, paint::out));
 }
 
 /// Prints one line. Line breaks in the text are escaped.
 pub fn line(text: &str) {
-    print(&paint::out(escape::line(text)));
+    self::text(&escape::line(text));
+}
+
+/// Wraps escaped lines if there is a width, and colours the beginning of each.
+fn styled(text: &str, columns: Option<usize>, paint: fn(String) -> String) -> String {
+    let mut lines = Vec::new();
+    for line in text.split('\n') {
+        let mut parts = wrapping::wrap_line(line, columns.unwrap_or(usize::MAX)).into_iter();
+        lines.extend(parts.next().map(paint));
+        // A word that now begins a line must not become a command of a build server.
+        lines.extend(parts.map(|part| escape::workflow(&part)));
+    }
+    lines.join("\n")
 }
 
 fn print(text: &str) {
@@ -77,7 +90,12 @@ fn is_file(out: &std::io::Stdout) -> bool {
 /// Prints one line on standard error. Write errors are ignored: `eprintln!` would panic when the pipe is closed,
 /// and leave a cluster running.
 pub fn message(line: &str) {
-    print_message(&paint::err(escape::line(line)));
+    message_lines(&escape::line(line));
+}
+
+fn message_lines(escaped: &str) {
+    let columns = columns_of(&std::io::stderr());
+    print_message(&styled(escaped, columns, paint::err));
 }
 
 /// Prints each line as a [`message`].
@@ -132,7 +150,7 @@ pub fn progress(line: &str) {
 
 /// Prints an error with its causes and its hint, and returns its exit code.
 pub fn failure(failure: &Failure) -> ExitCode {
-    print_message(&paint::err(escape::lines(failure.text().trim_end())));
+    message_lines(&escape::lines(failure.text().trim_end()));
     failure.code().into()
 }
 
@@ -200,65 +218,15 @@ pub fn annotate(level: &str, file: &str, line: Option<usize>, message: &str) {
 /// Returns the width of the terminal, or `None` if standard output is a file or a pipe: lines are not
 /// wrapped there.
 pub fn terminal_columns() -> Option<usize> {
-    if !std::io::stdout().is_terminal() {
+    columns_of(&std::io::stdout())
+}
+
+fn columns_of(stream: &impl IsTerminal) -> Option<usize> {
+    if !stream.is_terminal() {
         return None;
     }
     let (columns, _) = crossterm::terminal::size().ok()?;
     Some(usize::from(columns)).filter(|columns| *columns > 0)
-}
-
-/// Wraps a sentence to the width of the terminal.
-pub fn sentence(text: &str) -> String {
-    let text = escape::line(text);
-    match terminal_columns() {
-        Some(columns) => wrap(&text, columns).join("\n"),
-        None => text,
-    }
-}
-
-/// Prints lines. On a terminal, long lines are wrapped and indented.
-pub fn lines(lines: &str) {
-    match terminal_columns() {
-        Some(columns) => text(&wrap_indented(lines, columns)),
-        None => text(lines),
-    }
-}
-
-/// Additional indentation of wrapped lines.
-const INDENT: usize = 4;
-/// If a line has a second column that begins before this position, its wrapped lines are aligned with it.
-const SECOND_COLUMN_MAX: usize = 20;
-
-/// Wraps lines at spaces. Longer words stay whole, so that a path can still be clicked on.
-fn wrap_indented(text: &str, columns: usize) -> String {
-    let mut wrapped = Vec::new();
-    for line in text.lines() {
-        let blanks = line.len() - line.trim_start().len();
-        let label = line[blanks..]
-            .find("  ")
-            .map_or(line.len(), |end| blanks + end);
-        let second = line.len() - line[label..].trim_start().len();
-        let indent = if second <= SECOND_COLUMN_MAX {
-            second
-        } else {
-            blanks + INDENT
-        };
-        let indent = " ".repeat(indent.min(columns / 2));
-        let mut rest = line.to_owned();
-        while let Some((end, beyond)) = rest.char_indices().nth(columns) {
-            let begin = rest.len() - rest.trim_start().len();
-            let fits = rest.get(begin..end + beyond.len_utf8());
-            let last = fits.and_then(|fits| fits.rfind(' '));
-            let Some(at) = last.or_else(|| rest[begin..].find(' ')) else {
-                break;
-            };
-            let (line, more) = rest.split_at(begin + at);
-            wrapped.push(line.trim_end().to_owned());
-            rest = format!("{indent}{}", more.trim_start());
-        }
-        wrapped.push(rest);
-    }
-    wrapped.join("\n")
 }
 
 /// Wraps text into lines of at most `columns` characters. Words that are longer are split.
@@ -401,18 +369,20 @@ mod tests {
     }
 
     #[test]
-    fn wrapped_lines_are_indented_or_aligned_with_the_second_column() {
-        let text = "  image   ami-1 of eu-west-1  main.tf:3\nmodules/cluster/machines.tf:17 says so\n\nend";
+    fn only_the_beginning_of_a_wrapped_line_is_coloured() {
+        let paint = |line: String| format!("<{line}>");
+        let text = "two requests failed\nend";
         assert_eq!(
-            wrap_indented(text, 24),
-            "  image   ami-1 of\n          eu-west-1\n          main.tf:3\n\
-             modules/cluster/machines.tf:17\n    says so\n\nend"
+            styled(text, Some(12), paint),
+            "<two requests>\n    failed\n<end>"
         );
-        assert_eq!(wrap_indented(text, 80), text);
-        assert_eq!(wrap_indented("abcd ef", 7), "abcd ef");
-        assert_eq!(wrap_indented("abcd ef", 6), "abcd\n   ef");
-        // A character of several bytes at the end of a line.
-        assert_eq!(wrap_indented("abc däf ghi", 5), "abc\n  däf\n  ghi");
+        assert_eq!(styled(text, None, paint), "<two requests failed>\n<end>");
+    }
+
+    #[test]
+    fn wrapping_makes_no_command_of_a_build_server() {
+        let wrapped = styled("it printed ::error::a", Some(14), |line| line);
+        assert_eq!(wrapped, "it printed\n    \\::error::a");
     }
 
     #[test]

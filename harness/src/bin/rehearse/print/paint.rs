@@ -11,10 +11,11 @@ const YELLOW: &str = "33";
 const BLUE: &str = "36";
 
 /// Words at the beginning of a line, with their colours.
-const HEADS: [(&str, &str); 12] = [
+const HEADS: [(&str, &str); 13] = [
     ("error:", RED),
     ("warning:", YELLOW),
     ("hint:", BLUE),
+    ("advice:", BLUE),
     ("cause:", YELLOW),
     ("passed", GREEN),
     ("failed", RED),
@@ -41,22 +42,17 @@ fn is_wanted(choice: ColorChoice) -> bool {
     choice != ColorChoice::Never
 }
 
-/// Colours lines for standard output.
-pub fn out(text: String) -> String {
-    if *OUT { painted(&text) } else { text }
+/// Colours a line for standard output.
+pub fn out(line: String) -> String {
+    if *OUT { painted(&line) } else { line }
 }
 
-/// Colours lines for standard error.
-pub fn err(text: String) -> String {
-    if *ERR { painted(&text) } else { text }
+/// Colours a line for standard error.
+pub fn err(line: String) -> String {
+    if *ERR { painted(&line) } else { line }
 }
 
-fn painted(text: &str) -> String {
-    let lines = text.split('\n').map(line);
-    lines.collect::<Vec<_>>().join("\n")
-}
-
-fn line(line: &str) -> String {
+fn painted(line: &str) -> String {
     let words = line.trim_start();
     let begin = line.len() - words.len();
     for (word, colour) in HEADS {
@@ -89,9 +85,10 @@ mod tests {
     #[test]
     fn only_the_first_word_or_the_mark_of_a_line_is_coloured() {
         let shown = |text: &str| painted(text).replace('\u{1b}', "^");
+        assert_eq!(shown("error: no"), "^[1;31merror:^[0m no");
         assert_eq!(
-            shown("error: no\n  hint: yes, error: no\nplain"),
-            "^[1;31merror:^[0m no\n  ^[36mhint:^[0m yes, error: no\nplain"
+            shown("  hint: yes, error: no"),
+            "  ^[36mhint:^[0m yes, error: no"
         );
         assert_eq!(
             shown("passed       a  2.0s"),

@@ -1,5 +1,6 @@
 //! Prints what happens during runs, and their summary. A terminal gets one live line for each running scenario, and
-//! keeps only faults and failures. A log gets the same, and all steps if one does not pass.
+//! keeps only faults and failures. A log gets the same, and all steps if one does not pass. The reason of a failure is
+//! left to the summary.
 
 use std::io::IsTerminal as _;
 use std::path::Path;
@@ -14,7 +15,7 @@ use nomad_harness::runs::{ONLY_CHECKS, Reporter, RunsSummary};
 use rehearse_cluster::progress::ProgressReporter;
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::target::Target;
-use rehearse_nomad::timeline::{TimelineEventKind, TimelineListener};
+use rehearse_nomad::timeline::{TimelineEvent, TimelineEventKind, TimelineListener};
 use rehearse_nomad::{causes, escape, finding};
 use rehearse_scenario::job::JobTestMode;
 use rehearse_scenario::job_test::report::{JobTestTable, annotations};
@@ -24,7 +25,7 @@ use rehearse_scenario::runner::{PROGRESS, SUSPECTED};
 
 use crate::context::Context;
 use crate::print::output::{self, OutputFormat};
-use crate::print::view::{self, ProgressView};
+use crate::print::view::{self, ProgressDetail, ProgressView};
 
 /// How much is printed.
 #[derive(Clone, Copy, Default, clap::Args)]
@@ -42,11 +43,18 @@ pub struct TerminalPrinter {
     pub mixed: bool,
     pub mode: JobTestMode,
     pub steps: StepArgs,
+    pub detail: ProgressDetail,
 }
 
 impl TerminalPrinter {
     /// For the start of a single cluster.
-    pub const DETAILED: Self = Self::new(OutputFormat::Text, StepArgs { verbose: true });
+    pub const DETAILED: Self = Self {
+        detail: ProgressDetail::Conditions,
+        ..Self::VERBOSE
+    };
+
+    /// For the start of a single cluster with `--verbose`.
+    pub const VERBOSE: Self = Self::new(OutputFormat::Text, StepArgs { verbose: true });
 
     /// Returns the printer for runs that follow each other.
     pub const fn new(format: OutputFormat, steps: StepArgs) -> Self {
@@ -55,6 +63,11 @@ impl TerminalPrinter {
             mixed: false,
             mode: JobTestMode::Scenario,
             steps,
+            detail: if steps.verbose {
+                ProgressDetail::Advisories
+            } else {
+                ProgressDetail::Brief
+            },
         }
     }
 }
@@ -73,7 +86,7 @@ impl Printer for TerminalPrinter {
     }
 
     fn view(&self) -> Box<dyn AsRef<ProgressReporter> + Send + Sync> {
-        Box::new(ProgressView::with_details(self.steps.verbose))
+        Box::new(ProgressView::showing(self.detail))
     }
 
     fn listener(&self, scenario: &str, cluster: &dyn Target) -> Option<TimelineListener> {
@@ -89,6 +102,7 @@ impl Printer for TerminalPrinter {
         };
         // The lines that a log gets only if a step does not pass; `None` if all lines are printed.
         let held_back = Mutex::new((!self.steps.verbose).then(Vec::new));
+        let running_steps = (!self.steps.verbose).then(Mutex::<RunningSteps>::default);
         // Only suspected causes are kept if a table with all results follows.
         let is_brief = self.mode.is_app() && !self.steps.verbose;
         Some(Box::new(move |event| {
@@ -99,7 +113,12 @@ impl Printer for TerminalPrinter {
             {
                 return output::progress(&event.detail);
             }
-            let Some(line) = report::live_line(&engine, &agents, event) else {
+            let shown = match &running_steps {
+                Some(steps) => lock(steps).without_reason(event),
+                None => Some(event.clone()),
+            };
+            let line = shown.and_then(|shown| report::live_line(&engine, &agents, &shown));
+            let Some(line) = line else {
                 return;
             };
             let line = format!("{prefix}{line}");
@@ -113,6 +132,27 @@ impl Printer for TerminalPrinter {
                 None => log(&mut lock(&held_back), event.kind, line),
             }
         }))
+    }
+}
+
+/// The descriptions of the steps that have begun and not ended. The first one contains the others.
+#[derive(Default)]
+struct RunningSteps(Vec<String>);
+
+impl RunningSteps {
+    /// Follows an event, and returns it with the scenario's step in place of the reason of a failure. Returns `None`
+    /// if the failure of that step has been reported, because one inside it has failed.
+    fn without_reason(&mut self, event: &TimelineEvent) -> Option<TimelineEvent> {
+        let mut shown = event.clone();
+        match event.kind {
+            TimelineEventKind::StepStarted => self.0.push(event.detail.clone()),
+            TimelineEventKind::StepPassed => drop(self.0.pop()),
+            TimelineEventKind::StepFailed | TimelineEventKind::StepCut => {
+                shown.detail = std::mem::take(&mut self.0).into_iter().next()?;
+            }
+            _ => {}
+        }
+        Some(shown)
     }
 }
 
@@ -259,4 +299,39 @@ pub fn strict_exit(exit: Exit, weaknesses: &[String], is_strict: bool) -> ExitCo
         return output::failure(&Failure::not_passed(Exit::Inconclusive, why));
     }
     exit.into()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_failure_inside_a_step_is_shown_once_as_that_of_the_step() {
+        use TimelineEventKind::{StepFailed, StepPassed, StepStarted};
+        let mut steps = RunningSteps::default();
+        let mut failures = Vec::new();
+        for (kind, detail) in [
+            (StepStarted, "step 1 of 2: hold"),
+            (StepPassed, "held"),
+            (StepStarted, "step 2 of 2: in parallel"),
+            (StepStarted, "step 2.1: expect a leader"),
+            (StepStarted, "step 2.2: hold"),
+            (StepPassed, "held"),
+            (StepFailed, "no leader"),
+            (StepFailed, "no leader"),
+        ] {
+            let event = TimelineEvent {
+                at_ms: 0.0,
+                wall: String::new(),
+                agent: None,
+                kind,
+                detail: detail.to_owned(),
+            };
+            let shown = steps.without_reason(&event);
+            if kind == StepFailed {
+                failures.extend(shown.map(|shown| shown.detail));
+            }
+        }
+        assert_eq!(failures, ["step 2 of 2: in parallel"]);
+    }
 }

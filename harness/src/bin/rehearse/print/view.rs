@@ -10,6 +10,17 @@ use rehearse_scenario::mutex::lock;
 
 use crate::print::output;
 
+/// How much is said about the start and the removal of a cluster.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum ProgressDetail {
+    /// The program of the agents, and notes.
+    Brief,
+    /// A log also gets the conditions that a new cluster has met, and its removal.
+    Conditions,
+    /// All that, and the known bugs and vulnerabilities of Nomad's version.
+    Advisories,
+}
+
 /// Shows progress until it is dropped.
 pub struct ProgressView {
     bar: Option<ProgressBar>,
@@ -19,12 +30,12 @@ pub struct ProgressView {
 impl ProgressView {
     /// Starts to show progress.
     pub fn new() -> Self {
-        Self::with_details(true)
+        Self::showing(ProgressDetail::Conditions)
     }
 
-    /// Without details, there are no advisories, and a log gets neither the conditions that a new cluster has met
-    /// nor its removal.
-    pub fn with_details(has_details: bool) -> Self {
+    /// Starts to show progress in this detail.
+    pub fn showing(detail: ProgressDetail) -> Self {
+        let has_details = detail != ProgressDetail::Brief;
         let bar = output::live_line();
         let shown = bar.clone();
         let (waiting, download) = (Mutex::new(BTreeMap::new()), Mutex::new(0));
@@ -33,7 +44,7 @@ impl ProgressView {
             None if has_details || !is_detail(&event) => plain(&download, &event),
             None => {}
         });
-        let progress = progress.with_advisories(has_details);
+        let progress = progress.with_advisories(detail == ProgressDetail::Advisories);
         Self { bar, progress }
     }
 }
@@ -82,11 +93,9 @@ fn changing(bar: &ProgressBar, waiting: &Mutex<BTreeMap<String, String>>, event:
             label,
             arch,
             reason,
-        } => bar.println(escape::line(&format!(
-            "engine: {label} for {arch}: {reason}"
-        ))),
+        } => output::progress(&format!("engine: {label} for {arch}: {reason}")),
         ProgressEvent::Note(note) if is_repeated(&note) => {}
-        ProgressEvent::Note(note) => bar.println(escape::line(&format!("note: {note}"))),
+        ProgressEvent::Note(note) => output::progress(&format!("note: {note}")),
         ProgressEvent::Download { received, total } => {
             bar.set_message(download_text(received, total))
         }

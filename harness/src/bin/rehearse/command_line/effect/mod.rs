@@ -138,7 +138,7 @@ impl CommandInvocation {
 
     /// Returns the configuration that was chosen for `run`. One that is set for all commands was not.
     pub fn chosen_configuration(&self) -> Option<&Path> {
-        let is_elsewhere = self.has("on fleet list")
+        let is_elsewhere = self.has("cluster fleet list")
             || self.is_live()
             || self.is("target", "process")
             || self.is_typed("like");
@@ -231,7 +231,7 @@ impl CommandInvocation {
     /// Returns whether a scenario runs on a cluster of `--from`.
     pub fn boots_for(&self, scenario: &Scenario) -> bool {
         self.chosen_configuration().is_some()
-            && !self.has("on fleet")
+            && !self.has("cluster fleet")
             && runs::runs_on_configuration(scenario, self.has("snapshot"))
     }
 }

@@ -48,7 +48,7 @@ pub(super) const REFUSED: &[Rule] = &[
         commands: &["run"],
         when: |given| {
             given.is_live()
-                || given.has("on")
+                || given.has("cluster")
                 || !given.values("patterns").iter().any(|name| *name == APP)
         },
         options: These(&["since"]),
@@ -99,7 +99,7 @@ pub(super) const REFUSED: &[Rule] = &[
     Rule {
         commands: &["run", "soak"],
         when: |given| given.has("fleet"),
-        options: These(&["on"]),
+        options: These(&["cluster"]),
         why: "with `--fleet`: its workers create their own clusters",
     },
     Rule {
@@ -122,7 +122,7 @@ pub(super) const REFUSED: &[Rule] = &[
     },
     Rule {
         commands: &["up", "run"],
-        when: |given| !given.has("on") && !given.has_configuration(),
+        when: |given| !given.has("cluster") && !given.has_configuration(),
         options: These(&["as-written real-packages"]),
         why: "without `--from`",
     },
@@ -166,7 +166,7 @@ pub(super) const IGNORED: &[Rule] = &[
         commands: &["soak"],
         when: |given| given.has("shrink"),
         options: These(&[
-            "for seed seeds without long-faults scheduler print keep-failed verbose fleet yes",
+            "for seed seeds without long-faults scheduler print keep verbose fleet yes",
             FLEET,
         ]),
         why: "with `--shrink`, which repeats the steps of an earlier soak here",
@@ -217,7 +217,7 @@ pub(super) const IGNORED: &[Rule] = &[
     },
     Rule {
         commands: &["run", "soak", "conformance"],
-        when: |given| given.has("on"),
+        when: |given| given.has("cluster"),
         options: These(&[
             SHAPE,
             AGENTS,
@@ -225,7 +225,7 @@ pub(super) const IGNORED: &[Rule] = &[
             COMPANIONS,
             "target like jobs snapshot allow-host",
         ]),
-        why: "with `--on`: that cluster already exists",
+        why: "with `--cluster`: that cluster already exists",
     },
     Rule {
         commands: &["run", "soak"],
@@ -242,7 +242,7 @@ pub(super) const IGNORED: &[Rule] = &[
     Rule {
         commands: &["run", "soak"],
         when: |given| given.has("fleet"),
-        options: These(&["keep-failed verbose"]),
+        options: These(&["keep verbose"]),
         why: "with `--fleet`: its workers create and remove their own clusters",
     },
     Rule {
@@ -259,9 +259,9 @@ pub(super) const IGNORED: &[Rule] = &[
     },
     Rule {
         commands: &["run"],
-        when: |given| given.has("on fleet") && !given.scenarios.iter().all(checks_agent_files),
+        when: |given| given.has("cluster fleet") && !given.scenarios.iter().all(checks_agent_files),
         options: These(&["from"]),
-        why: "with `--on` or `--fleet`: it starts its own cluster on this machine",
+        why: "with `--cluster` or `--fleet`: it starts its own cluster on this machine",
     },
     Rule {
         commands: &["run"],
@@ -404,13 +404,13 @@ pub(super) const IGNORED: &[Rule] = &[
     Rule {
         commands: &["plan"],
         when: |given| given.has("run against"),
-        options: These(&["all user-data"]),
+        options: These(&["verbose user-data"]),
         why: "with `--run` or `--against`",
     },
     Rule {
         commands: &["plan"],
         when: |given| given.has("user-data"),
-        options: These(&["all"]),
+        options: These(&["verbose"]),
         why: "with `--user-data`",
     },
     Rule {
@@ -434,7 +434,7 @@ pub(super) const IGNORED: &[Rule] = &[
     Rule {
         commands: &["compare"],
         when: CommandInvocation::compares_with,
-        options: These(&["gate tolerance slack details"]),
+        options: These(&["gate tolerance slack verbose"]),
         why: "with `--with`, which compares no runs",
     },
     Rule {

@@ -24,7 +24,10 @@ const WITHOUT_RULE: &[(&str, &str)] = &[
         "request request-header request-expect require-requests check aim",
     ),
     ("soak", "shrink report timeout share"),
-    ("conformance", "filter list on parallel patience timeout"),
+    (
+        "conformance",
+        "filter list cluster parallel patience timeout",
+    ),
     ("compare", "with html"),
     ("inventory", "target report plain-values"),
     ("report serve", "port"),
@@ -74,7 +77,7 @@ const WITHOUT_RULE: &[(&str, &str)] = &[
     ("down", "cluster"),
     ("sweep", "images"),
     ("plan", "run boot-image timeout once"),
-    ("lint", "job sarif notes validate rules fail-on"),
+    ("lint", "job sarif verbose validate rules fail-on"),
     (
         "lever",
         "target attach attach-tag ssh-config yes require-healthy",
@@ -201,7 +204,7 @@ fn an_option_without_effect_gets_a_warning_only_if_it_is_typed() {
 #[test]
 fn an_option_that_would_mislead_is_refused() {
     for (line, option) in [
-        ("soak --for 1m --fleet", "--on=a"),
+        ("soak --for 1m --fleet", "--cluster=a"),
         ("run job-rollout --fleet", "--from=a"),
         ("up --engine binary", "--image=a"),
         ("up --engine release", "--nomad-binary=a"),
@@ -258,7 +261,7 @@ fn the_command_that_repeats_a_run_has_no_option_without_effect() {
     let file = "servers = 5\nfrom = \"a\"\nstatic_join = true\nupgrade_to = \"1.11.3\"\n";
     for (line, expected) in [
         ("run job-rollout", " --servers 5"),
-        ("run job-rollout --on b", " --on b"),
+        ("run job-rollout --on b", " --cluster b"),
         ("run job-rollout --from c", " --from c --static-join"),
     ] {
         assert_eq!(repeat::options(&parse(file, line)), expected);

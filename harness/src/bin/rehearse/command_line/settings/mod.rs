@@ -402,6 +402,27 @@ pub(crate) mod tests {
     }
 
     #[test]
+    fn a_renamed_flag_keeps_its_old_name_and_ignores_the_key_of_other_commands() {
+        for (words, old, new, id) in [
+            ("run", "keep-failed", "keep", "keep_failed"),
+            ("soak --for 1m", "keep-failed", "keep", "keep_failed"),
+            ("compare a b", "details", "verbose", "verbose"),
+            ("lint", "notes", "verbose", "verbose"),
+            ("plan", "all", "verbose", "verbose"),
+        ] {
+            let line: Vec<&str> = words.split(' ').collect();
+            let set = |name: &str| format!("{} = true\n", settings::key(name));
+            assert_eq!(value(&set(old), &line, id), ["true"], "{words}");
+            assert_eq!(value(&set(new), &line, id), ["false"], "{words}");
+            for name in [old, new] {
+                let typed = format!("{words} --{name}");
+                let line: Vec<&str> = typed.split(' ').collect();
+                assert_eq!(value("", &line, id), ["true"], "{typed}");
+            }
+        }
+    }
+
+    #[test]
     fn a_new_name_outside_of_its_block_names_the_block() {
         let error = settings::read(FILE, "job_timeout = 5\n", &Cli::command(), &refused);
         let expected = "rehearse.hcl:1:1: `job_timeout` works only in the block `up`";

@@ -93,7 +93,7 @@ pub async fn run(
         OutputFormat::Json => output::json(&outcome),
         OutputFormat::Text => {
             output::line(&sides);
-            output::lines(drifts::to_text(&outcome).trim_end());
+            output::text(drifts::to_text(&outcome).trim_end());
         }
     }
     if let Some(path) = html {

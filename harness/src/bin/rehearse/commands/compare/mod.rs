@@ -26,11 +26,6 @@ pub struct CompareArgs {
     /// running cluster.
     #[arg(value_name = "DIR|FILE", required = true, num_args = 1..)]
     sides: Vec<PathBuf>,
-    /// Compare the configuration of a running cluster with a Terraform configuration for AWS.
-    #[arg(long, value_name = "DIR", conflicts_with_all = ["tolerance", "slack", "gate"])]
-    with: Option<PathBuf>,
-    #[command(flatten)]
-    values: ValueArgs,
     /// For CI: what must agree. A scenario that is missing, skipped or inconclusive on a side then
     /// gives exit code 31. With `all`, so does a part of an inventory whose read failed.
     #[arg(long, value_name = "WHAT")]
@@ -43,13 +38,18 @@ pub struct CompareArgs {
     /// Ignore differences between times up to this, e.g. `1s`.
     #[arg(long, value_name = "TIME", value_parser = rehearse_scenario::scenario::duration)]
     slack: Option<std::time::Duration>,
-    /// Also list what is accepted or was not compared, the times that follow from the agents'
+    /// Also list what is accepted or was not compared. This adds the times that follow from the agents'
     /// timers, and the block for `rehearse.hcl` that would accept the differences.
-    #[arg(long)]
-    details: bool,
+    #[arg(long, short, alias = "details")]
+    verbose: bool,
     /// Also write the comparison as an HTML page.
     #[arg(long, value_name = "FILE")]
     html: Option<PathBuf>,
+    /// Compare the configuration of a running cluster with a Terraform configuration for AWS.
+    #[arg(long, value_name = "DIR", conflicts_with_all = ["tolerance", "slack", "gate"])]
+    with: Option<PathBuf>,
+    #[command(flatten)]
+    values: ValueArgs,
 }
 
 #[derive(Clone, Copy, clap::ValueEnum)]
@@ -105,7 +105,7 @@ pub async fn run(args: &CompareArgs, context: &Context) -> Result<ExitCode, Fail
     let outcome = ComparisonOutcome::of(&sides, &tolerances, gate);
     match context.format {
         OutputFormat::Json => output::json(&outcome),
-        OutputFormat::Text if args.details => output::text(&outcome.to_detailed_text()),
+        OutputFormat::Text if args.verbose => output::text(&outcome.to_detailed_text()),
         OutputFormat::Text => output::text(&outcome.to_text()),
     }
     if let Some(path) = &args.html {

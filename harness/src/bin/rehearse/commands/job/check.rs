@@ -8,9 +8,9 @@ use nomad_harness::excerpt::Excerpts;
 use nomad_harness::failure::Failure;
 use nomad_harness::from::values::{terraform_environment, unreadable};
 use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::finding::RunFinding;
-use rehearse_nomad::{advisories, escape};
 use rehearse_plan::aws::AwsCluster;
 use rehearse_plan::job_check::{
     self, CheckOptions, CheckedJobFile, JobFindingSeverity, JobFindingSubject, JobSourceText,
@@ -69,13 +69,6 @@ pub fn run(args: &JobCheckArgs, context: &Context) -> Result<ExitCode, Failure> 
         ..CheckOptions::default()
     };
     let values = args.variables.values()?;
-    // These warnings are about the version, so they are printed once, not for each file. For a version that is
-    // not known, each result has a note instead.
-    let versions = args.nomad_version.iter();
-    let known = versions.filter(|version| advisories::newer_than_known(version).is_none());
-    for caution in known.flat_map(advisories::cautions) {
-        output::message(&format!("warning: {caution}"));
-    }
     let mut jobs = Vec::new();
     let mut unread = Vec::new();
     for file in &args.files {

@@ -93,7 +93,7 @@ pub async fn run(args: JobRunArgs, context: &Context) -> Result<ExitCode, Failur
         .start(&cluster, &output::progress)
         .await?;
         for outcome in &outcomes {
-            output::lines(&outcome.text(true));
+            output::text(&outcome.text(true));
         }
         return Ok(exit_code(&outcomes).into());
     }

@@ -34,8 +34,8 @@ pub struct LintArgs {
     #[arg(long, conflicts_with = "rules")]
     sarif: bool,
     /// List every place of each advice, and the values that are unknown and could not be checked.
-    #[arg(long)]
-    notes: bool,
+    #[arg(long, short, alias = "notes")]
+    verbose: bool,
     /// Also run `terraform validate` or `tofu validate`, which knows all arguments. Needs `terraform init`.
     #[arg(long, conflicts_with = "rules")]
     validate: bool,
@@ -80,7 +80,7 @@ pub fn run(args: &LintArgs, context: &Context) -> Result<ExitCode, Failure> {
     match context.format {
         _ if args.sarif => output::json(&lint::sarif(&findings)),
         OutputFormat::Json => output::json(&findings),
-        OutputFormat::Text if args.notes => output::lines(lint::text(&findings).trim_end()),
+        OutputFormat::Text if args.verbose => output::text(lint::text(&findings).trim_end()),
         OutputFormat::Text => show(&findings),
     }
     if !args.validate
@@ -119,12 +119,12 @@ fn show(findings: &[LintFinding]) {
     text += &lint::text(&lint::folded(&others));
     match unknown.len() {
         0 => {}
-        1 => text.push_str("1 value is unknown and was not checked: --notes shows it"),
+        1 => text.push_str("1 value is unknown and was not checked: --verbose shows it"),
         count => text.push_str(&format!(
-            "{count} values are unknown and were not checked: --notes shows them"
+            "{count} values are unknown and were not checked: --verbose shows them"
         )),
     }
-    output::lines(text.trim_end());
+    output::text(text.trim_end());
 }
 
 fn jobs(args: &LintArgs) -> Result<Vec<JobFileToCheck>, Failure> {
@@ -132,7 +132,7 @@ fn jobs(args: &LintArgs) -> Result<Vec<JobFileToCheck>, Failure> {
     let mut jobs: Vec<JobFileToCheck> = Vec::new();
     for path in dir.into_iter().chain(&args.job) {
         // A Terraform folder usually has policies and agents' files.
-        let names_all = args.notes || args.job.contains(path);
+        let names_all = args.verbose || args.job.contains(path);
         output::each_message(&listing::left_out(path, |file| {
             let reason = is_job_file(file).err();
             reason.filter(|reason| names_all || *reason != UnreadFileReason::NoJob)

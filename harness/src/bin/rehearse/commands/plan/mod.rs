@@ -29,8 +29,8 @@ pub struct PlanArgs {
     #[command(flatten)]
     source: SourceArgs,
     /// Also list each attribute that AWS chooses.
-    #[arg(long)]
-    all: bool,
+    #[arg(long, short, alias = "all")]
+    verbose: bool,
     /// Print only the user data of this machine, named by name or address.
     #[arg(long, value_name = "MACHINE")]
     user_data: Option<String>,
@@ -86,7 +86,7 @@ pub async fn run(args: &PlanArgs, context: &Context) -> Result<ExitCode, Failure
     }
     match context.format {
         OutputFormat::Json => output::json(&cluster),
-        OutputFormat::Text => output::lines(cluster.to_text(args.all).trim_end()),
+        OutputFormat::Text => output::text(cluster.to_text(args.verbose).trim_end()),
     }
     Ok(ExitCode::SUCCESS)
 }

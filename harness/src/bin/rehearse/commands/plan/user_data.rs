@@ -28,7 +28,7 @@ pub async fn run(
         options,
         |booted: &BootedMachine| {
             if context.format == OutputFormat::Text {
-                output::lines(&rehearse_first_boot::render(booted));
+                output::text(&rehearse_first_boot::render(booted));
             }
         },
     );

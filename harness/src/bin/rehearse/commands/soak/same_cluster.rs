@@ -65,9 +65,9 @@ fn recorded(
         return Ok(Options::new());
     };
     let run = CommandInvocation::new(&parse(words)?, &ProjectSettings::default());
-    if let Some(name) = run.get::<String>("on") {
+    if let Some(name) = run.get::<String>("cluster") {
         warnings.push(format!(
-            "the failed run used the cluster `{name}`, whose size and settings a new one may not have: add `--on {name}`"
+            "the failed run used the cluster `{name}`, whose size and settings a new one may not have: add `--cluster {name}`"
         ));
     }
     let mut options = cluster_options(&run);
@@ -306,7 +306,7 @@ mod tests {
                 "servers 5, engine simulator",
                 "`/no/such/nomad`, which does not exist",
             ),
-            ("--on demo", "nomad-version 1.11.3", "add `--on demo`"),
+            ("--on demo", "nomad-version 1.11.3", "add `--cluster demo`"),
             ("--unknown", "engine simulator", "cannot be used here"),
             (
                 r#"--set a.token="${SECRET_A_TOKEN:?}" --set b.token="${SECRET_B_TOKEN:?}""#,

@@ -165,7 +165,7 @@ fn save_small(trials: &Trials<'_>, kept: &[usize]) -> Result<ExitCode, Failure> 
             "scenario": small, "steps": left, "of": all, "runs": runs, "again": command,
         })),
         OutputFormat::Text => {
-            output::lines(text.trim_end());
+            output::text(text.trim_end());
             output::line(&format!(
                 "{left} of {all} steps remain after {runs} runs: {}",
                 small.display()
