@@ -141,9 +141,10 @@ pub(super) fn wrong_image(task: &Value, features: &ClusterFeatures) -> Option<St
             "the registry says that the image `{image}` does not exist"
         ));
     }
+    let has_shell_variable = image.contains('$') && !image.contains("${");
     if image.is_empty() {
         return Some("the task has no `image`".to_owned());
-    } else if image.contains("{{") {
+    } else if image.contains("{{") || has_shell_variable {
         return Some(format!(
             "`{image}` is from a template: render the file first, or use `rehearse job test --render COMMAND`"
         ));
@@ -489,6 +490,20 @@ mod tests {
             ("[[ .image ]]", false),
         ] {
             assert_eq!(is_image_name(image), is_one, "{image}");
+        }
+    }
+
+    #[test]
+    fn an_image_that_was_not_rendered_gets_the_option_that_renders_it() {
+        for (image, is_unrendered) in [
+            ("$CI_IMAGE_TAG", true),
+            ("web:{{ tag }}", true),
+            ("web:${meta.tag}", false),
+            ("Not An Image", false),
+        ] {
+            let task = json!({ "Config": { "image": image } });
+            let problem = wrong_image(&task, &ClusterFeatures::default()).unwrap_or_default();
+            assert_eq!(problem.contains("--render"), is_unrendered, "{image}");
         }
     }
 

@@ -196,7 +196,8 @@ impl<'r> JobTestTable<'r> {
         lacking.retain(|row| row.now.evidence == Evidence::Unproven || row.now.has_failed());
         // A changed job has a narrower way out.
         lacking.retain(|row| row.untested.is_empty());
-        if !lacking.is_empty() {
+        let leaves_a_job = lacking.len() < self.rows.len();
+        if !lacking.is_empty() && leaves_a_job {
             let options = lacking
                 .iter()
                 .map(|row| format!("--skip-job {}", escape::shell(&row.job)));

@@ -405,6 +405,18 @@ fn only_fail_on_untested_offers_a_fact_and_the_row_says_how_far_a_job_got() {
 }
 
 #[test]
+fn skipping_a_job_is_offered_only_if_another_one_remains() {
+    let (mut jobs, mut reports) = (outcomes(None, "secret"), runs("secret"));
+    let alone = JobTestTable::new(&jobs, &reports).unwrap().hints();
+    assert_eq!(alone, [""; 0]);
+
+    reports.push(run("other", JOB_START, Passed, Vec::new()));
+    jobs.record(reports.last().unwrap());
+    let beside_another = JobTestTable::new(&jobs, &reports).unwrap().hints();
+    assert!(beside_another.concat().contains("`--skip-job web`"));
+}
+
+#[test]
 fn advice_does_not_make_a_rejection_another_one() {
     let error = RunFindingKind::Problem.with("a typo").of_job("web");
     let mut jobs = outcomes(Some("rejected"), "no cluster");
