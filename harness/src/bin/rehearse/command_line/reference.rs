@@ -6,6 +6,8 @@ use clap::{Arg, Command};
 
 use super::help::{self, HEADINGS, TASKS};
 
+const OF_EVERY_COMMAND: [&str; 3] = ["format", "quiet", "help"];
+
 /// The full names of commands, with their definitions.
 type Commands<'c> = Vec<(String, &'c Command)>;
 
@@ -51,7 +53,7 @@ fn commands<'c>(top: &'c Command, names: &str) -> Commands<'c> {
 
 fn arguments(command: &Command) -> impl Iterator<Item = &Arg> {
     let options = command.get_arguments().filter(|arg| !arg.is_positional());
-    let own = options.filter(|arg| !arg.is_global_set() && arg.get_id() != "help");
+    let own = options.filter(|arg| !OF_EVERY_COMMAND.contains(&arg.get_id().as_str()));
     command.get_positionals().chain(own)
 }
 
@@ -117,7 +119,10 @@ fn entry(arg: &Arg) -> String {
     }
     let separator = if arg.is_last_set() { "-- " } else { "" };
     let help = arg.get_help().expect("every option has a description");
-    text += &format!("`{separator}{arg}`: {help}.");
+    text += &format!("`{separator}{arg}`: {help}");
+    if !text.ends_with('?') {
+        text.push('.');
+    }
 
     if arg.get_action().takes_values() {
         let values = arg.get_possible_values();

@@ -21,7 +21,7 @@ use crate::live::Where;
 /// Options that describe a new cluster.
 #[derive(clap::Args)]
 pub struct ClusterArgs {
-    /// Make the cluster a twin of the one in this directory of `rehearse inventory`. Other options win.
+    /// Start a twin of the cluster in this directory of `inventory`. Other options win.
     #[arg(long, value_name = "DIR")]
     pub like: Option<PathBuf>,
     /// Number of servers, in each region: 1, 3 or 5 [default: 3, or what your files need].
@@ -58,7 +58,7 @@ pub struct ClusterArgs {
     /// Switch on a planted bug, for tests of rehearse itself. Only for simulated agents.
     #[arg(long, value_name = "NAME", hide = true)]
     plant: Option<String>,
-    /// The version that scenarios upgrade agents to: a version, the path of a binary, or an image
+    /// The Nomad that scenarios upgrade agents to. It is a version, the path of a binary, or an image
     /// (with `--engine image`). Simulated agents only change the version number that they report.
     #[arg(long, value_name = "VERSION|PATH|IMAGE")]
     upgrade_to: Option<String>,

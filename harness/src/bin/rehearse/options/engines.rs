@@ -14,7 +14,7 @@ use crate::print::output;
 /// The option that chooses where a new cluster runs.
 #[derive(clap::Args)]
 pub struct TargetArgs {
-    /// Where the cluster runs: in containers, or as processes of this machine [default: docker; process if
+    /// Run the agents in containers, or as processes of this machine [default: docker; process if
     /// there is no Docker daemon]
     // `aws` is accepted, because `rehearse.hcl` may set it for other commands.
     #[arg(
