@@ -196,6 +196,7 @@ async fn nomad_itself_runs_poststop_tasks_and_dispatches_only_in_a_closed_networ
 
     let open = [
         "--job-network=open",
+        "--fail-on=untested",
         "--skip-job=breaks",
         "--skip-job=mends",
     ];
