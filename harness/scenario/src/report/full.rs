@@ -126,6 +126,15 @@ impl FullReport {
         }
     }
 
+    /// Returns the number and the location of [`Self::failed_step`], e.g. `6 of 6 (api.scenario.hcl:24)`.
+    pub(super) fn failed_step_position(&self) -> Option<String> {
+        let position = format!("{} of {}", self.failed_step()?.number, self.steps_total);
+        Some(match &self.failed_step_location {
+            Some(location) => format!("{position} ({location})"),
+            None => position,
+        })
+    }
+
     /// Returns the user's jobs that the run is about.
     pub fn jobs(&self) -> Vec<&str> {
         self.all(RunFindingKind::Jobs)

@@ -246,14 +246,8 @@ pub(crate) fn format_number(value: f64) -> String {
 
 /// Returns the number and the location of the step at which a run ended, if it did not pass.
 pub(super) fn failed_step(report: &FullReport) -> String {
-    let Some(step) = report.failed_step() else {
-        return String::new();
-    };
-    let position = format!(", step {} of {}", step.number, report.steps_total);
-    match &report.failed_step_location {
-        Some(location) => format!("{position} ({location})"),
-        None => position,
-    }
+    let position = report.failed_step_position();
+    position.map_or_else(String::new, |position| format!(", step {position}"))
 }
 
 fn failure_line(report: &FullReport) -> String {

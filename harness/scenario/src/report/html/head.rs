@@ -19,7 +19,10 @@ pub(super) fn head(report: &FullReport) -> String {
     );
     html.push_str(&banners(report));
     if let Some(reason) = &report.reason {
-        let place = escaped(&place_of_failure(report));
+        let place = match report.failed_step_position() {
+            Some(position) => format!("Step {}: ", escaped(&position)),
+            None => String::new(),
+        };
         html.push_str(&format!(
             "<p class=\"why\">{place}{}</p>\n",
             escaped_with_code(reason)
@@ -64,18 +67,6 @@ pub(super) fn head(report: &FullReport) -> String {
     ));
     html.push_str("</dl>\n</header>\n");
     html
-}
-
-/// Returns what stands before the reason, e.g. `Step 6 of 6 (api.scenario.hcl:24): `.
-fn place_of_failure(report: &FullReport) -> String {
-    let Some(step) = report.failed_step() else {
-        return String::new();
-    };
-    let position = format!("Step {} of {}", step.number, report.steps_total);
-    match &report.failed_step_location {
-        Some(location) => format!("{position} ({location}): "),
-        None => format!("{position}: "),
-    }
 }
 
 fn labelled(class: &str, label: &str, text: &str) -> String {
