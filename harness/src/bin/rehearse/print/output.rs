@@ -46,7 +46,8 @@ pub fn text(text: &str) {
 
 /// Prints one line. Line breaks in the text are escaped.
 pub fn line(text: &str) {
-    self::text(&escape::line(text));
+    let columns = terminal_columns();
+    print(&styled(&escape::line(text), columns, paint::out));
 }
 
 /// Wraps escaped lines if there is a width, and colours the beginning of each.
