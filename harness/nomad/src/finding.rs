@@ -15,6 +15,10 @@ pub enum RunFindingKind {
     Problem,
     /// Why it is not known whether the machines would come up, or whether a job works.
     Doubt,
+    /// The scenario cannot run here, and the user has not asked for it. So its run does not count.
+    LeftOut,
+    /// Something that would decide the result, but that an entry of `--accept` names.
+    Accepted,
     /// A mistake that does not fail this run.
     Warning,
     /// Something that must be true in production, and that `--strict` does not take for granted.
@@ -93,6 +97,8 @@ impl RunFindingKind {
         match self {
             Self::Problem => "also: ",
             Self::Doubt | Self::Warning => "warning: ",
+            Self::LeftOut => "left out: ",
+            Self::Accepted => "accepted: ",
             Self::Assumed => "assumed: ",
             Self::Changed => "changed: ",
             Self::Tested => "tested: ",

@@ -267,7 +267,6 @@ fn exit_code(reports: &[FullReport], complete: bool, written: bool) -> Exit {
     if !report::distinct(rehearse_nomad::finding::RunFindingKind::Worse, reports).is_empty() {
         return Exit::Failed;
     }
-    let reports = reports.iter().map(|full| &full.report);
     code(report::combined_verdict(reports), complete, written)
 }
 

@@ -135,6 +135,11 @@ impl FullReport {
         })
     }
 
+    /// Returns whether the scenario cannot run here, and the user has not asked for it, or has accepted that.
+    pub fn is_left_out(&self) -> bool {
+        self.all(RunFindingKind::LeftOut).next().is_some()
+    }
+
     /// Returns the user's jobs that the run is about.
     pub fn jobs(&self) -> Vec<&str> {
         self.all(RunFindingKind::Jobs)

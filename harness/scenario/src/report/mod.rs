@@ -20,12 +20,12 @@ pub(crate) mod scheduler;
 #[cfg(test)]
 pub(crate) mod schema;
 pub(crate) mod text;
+mod verdict;
 pub mod windows;
 
 use std::collections::BTreeSet;
 use std::fmt;
 
-use rehearse_nomad::exit::Exit;
 use rehearse_nomad::measure::Measure;
 use rehearse_nomad::spec::{AgentName, Arch, Role};
 use rehearse_nomad::spent::TimeSpent;
@@ -47,83 +47,17 @@ pub use markdown::markdown_summary;
 pub use text::live_line;
 #[doc(hidden)]
 pub use text::terminal_summary;
+pub use verdict::Verdict;
 
 /// The version of the format of `result.json`. It is increased when a field is removed or changes its
 /// meaning.
 pub const SCHEMA: u32 = 1;
 
-/// The result of a run. The worst of several results counts, in this order.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Verdict {
-    /// Everything was as expected.
-    Passed,
-    /// It was not run, because the target lacks something that it needs.
-    Skipped,
-    /// Something outside of Nomad went wrong, so nothing is proved.
-    Inconclusive,
-    /// The cluster did not behave as expected.
-    Failed,
-}
-
-impl Verdict {
-    /// Returns the word for it, e.g. `passed`.
-    #[must_use]
-    pub fn word(self) -> &'static str {
-        match self {
-            Self::Passed => "passed",
-            Self::Skipped => "skipped",
-            Self::Inconclusive => "inconclusive",
-            Self::Failed => "failed",
-        }
-    }
-
-    /// Returns the result of several runs: the worst one, but skipped runs do not change the result if others
-    /// passed. Without any run, nothing is proved.
-    #[must_use]
-    pub fn combine(verdicts: impl IntoIterator<Item = Self>) -> Self {
-        let all: Vec<_> = verdicts.into_iter().collect();
-        let worst = all.iter().copied().max().unwrap_or(Self::Inconclusive);
-        if worst == Self::Skipped && all.contains(&Self::Passed) {
-            return Self::Passed;
-        }
-        worst
-    }
-
-    /// Returns the exit code of the program (`docs/troubleshooting.md`, "Exit codes"). If everything was
-    /// skipped, nothing is proved.
-    #[must_use]
-    pub fn exit_code(self) -> u8 {
-        Exit::from(self) as u8
-    }
-}
-
-impl From<Verdict> for Exit {
-    fn from(verdict: Verdict) -> Self {
-        match verdict {
-            Verdict::Passed => Self::Passed,
-            Verdict::Failed => Self::Failed,
-            Verdict::Inconclusive | Verdict::Skipped => Self::Inconclusive,
-        }
-    }
-}
-
-impl fmt::Display for Verdict {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(self.word())
-    }
-}
-
-/// Returns the result of all runs of a command. If one of them did not start, the result cannot be better
-/// than inconclusive.
+/// Returns the result of all runs of a command.
 #[must_use]
-pub fn combined_verdict<'r>(reports: impl IntoIterator<Item = &'r Report>) -> Verdict {
-    let (left, ran): (Vec<&Report>, Vec<&Report>) =
-        reports.into_iter().partition(|report| report.not_run);
-    match Verdict::combine(ran.iter().map(|report| report.verdict)) {
-        Verdict::Passed | Verdict::Skipped if !left.is_empty() => Verdict::Inconclusive,
-        verdict => verdict,
-    }
+pub fn combined_verdict<'r>(reports: impl IntoIterator<Item = &'r FullReport>) -> Verdict {
+    let counted = reports.into_iter().filter(|report| !report.is_left_out());
+    Verdict::combine(counted.map(|report| report.verdict))
 }
 
 /// Returns how many runs had each result, e.g. `7 passed, 1 failed, 2 not run`.

@@ -95,7 +95,7 @@ fn the_worst_verdict_wins() {
     use Verdict::{Failed, Inconclusive, Passed, Skipped};
     assert_eq!(Verdict::combine([Passed, Failed, Inconclusive]), Failed);
     assert_eq!(Verdict::combine([Passed, Inconclusive]), Inconclusive);
-    assert_eq!(Verdict::combine([Passed, Skipped]), Passed);
+    assert_eq!(Verdict::combine([Passed, Skipped]), Skipped);
     assert_eq!(Verdict::combine([Skipped]), Skipped);
     assert_eq!(Verdict::combine([]), Inconclusive);
 }
@@ -243,8 +243,9 @@ fn runs_that_did_not_start_are_reported_as_inconclusive() {
     let scenario = Scenario::new("later", "");
     let not_run = |failure| Report::not_started(&scenario, 1, "2026-01-02T03:04:05Z", failure);
     let reports = [report(Verdict::Passed), not_run(None), not_run(None)];
-    assert_eq!(combined_verdict(&reports[..1]), Verdict::Passed);
-    assert_eq!(combined_verdict(&reports), Verdict::Inconclusive);
+    let full = reports.clone().map(FullReport::from);
+    assert_eq!(combined_verdict(&full[..1]), Verdict::Passed);
+    assert_eq!(combined_verdict(&full).exit_code(), 31);
     let xml = to_junit(&reports);
     let counts = r#"tests="3" failures="0" errors="0" skipped="2""#;
     assert!(xml.contains(counts), "{xml}");

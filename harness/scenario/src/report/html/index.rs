@@ -22,7 +22,7 @@ pub struct JobTableHtml {
 #[must_use]
 pub fn index_page(runs: &[(&FullReport, Option<String>)], jobs: Option<&JobTableHtml>) -> String {
     let reports = runs.iter().map(|(report, _)| *report);
-    let verdict = combined_verdict(runs.iter().map(|(full, _)| &full.report));
+    let verdict = combined_verdict(runs.iter().map(|(full, _)| *full));
     let tally = verdict_counts(reports.clone());
     let simulated = runs.iter().any(|(report, _)| report.engine.simulated);
     let tally = jobs.map_or(tally, |table| table.tally.clone());
