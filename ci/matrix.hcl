@@ -1,8 +1,5 @@
 # The cells that our CI runs. docs/in-ci.md explains the keys.
 
-# Some scenarios need Consul, Vault or a second version of Nomad. ci/nightly.sh runs those.
-allow_skips = true
-
 # The runner for each architecture. GitHub has none for s390x, so that is emulated.
 runners = {
   amd64 = "ubuntu-24.04"
@@ -27,13 +24,12 @@ cells "simulated-emulated" {
 # What users get by default: the default releases of Nomad, Consul and Vault.
 # The jobs of the last two scenarios read Consul and Vault through templates.
 cells "default" {
-  when        = ["change"]
-  engine      = "release"
-  versions    = ["2.0.5"]
-  archs       = ["amd64"]
-  scenarios   = ["leader-failover", "job-rollout", "consul-agent-restarts", "vault-away"]
-  options     = ["--consul", "--vault"]
-  allow_skips = false
+  when      = ["change"]
+  engine    = "release"
+  versions  = ["2.0.5"]
+  archs     = ["amd64"]
+  scenarios = ["leader-failover", "job-rollout", "consul-agent-restarts", "vault-away"]
+  options   = ["--consul", "--vault"]
 }
 
 # All scenarios, on the version that `ci/nomad.sh` installs.

@@ -48,6 +48,8 @@ job "apart" {
       kill_signal  = "SIGTERM"
       kill_timeout = "5s"
 
+      shutdown_delay = "2s"
+
       resources {
         cpu    = 50
         memory = 32
@@ -81,6 +83,8 @@ job "apart" {
 
       kill_signal  = "SIGTERM"
       kill_timeout = "5s"
+
+      shutdown_delay = "2s"
 
       resources {
         cpu    = 50

@@ -77,6 +77,8 @@ job "blue-green" {
       kill_signal  = "SIGTERM"
       kill_timeout = "5s"
 
+      shutdown_delay = "2s"
+
       resources {
         cpu    = 50
         memory = 32

@@ -31,6 +31,8 @@ job "edge" {
         args    = ["workload", "-version", "1"]
       }
 
+      shutdown_delay = "2s"
+
       resources {
         cpu    = 50
         memory = 32

@@ -35,6 +35,8 @@ job "even" {
       kill_signal  = "SIGTERM"
       kill_timeout = "5s"
 
+      shutdown_delay = "2s"
+
       resources {
         cpu    = 50
         memory = 32

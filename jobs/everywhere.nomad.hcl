@@ -29,6 +29,8 @@ job "everywhere" {
       kill_signal  = "SIGTERM"
       kill_timeout = "5s"
 
+      shutdown_delay = "2s"
+
       resources {
         cpu    = 50
         memory = 32

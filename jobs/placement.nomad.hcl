@@ -50,6 +50,8 @@ job "placement" {
         args    = ["workload", "-version", "1"]
       }
 
+      shutdown_delay = "2s"
+
       resources {
         cpu    = 50
         memory = 32

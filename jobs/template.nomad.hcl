@@ -67,6 +67,8 @@ EOT
         greeting = var.greeting
       }
 
+      shutdown_delay = "2s"
+
       resources {
         cpu    = 50
         memory = 32

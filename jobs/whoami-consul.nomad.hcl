@@ -14,7 +14,7 @@ job "whoami" {
     count = 3
 
     # Consul no longer lists an instance for this long before it ends.
-    shutdown_delay = "1s"
+    shutdown_delay = "2s"
 
     update {
       max_parallel     = 1

@@ -67,6 +67,8 @@ job "whoami-exec" {
       kill_signal  = "SIGTERM"
       kill_timeout = "5s"
 
+      shutdown_delay = "2s"
+
       resources {
         cpu    = 50
         memory = 32

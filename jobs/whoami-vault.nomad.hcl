@@ -53,6 +53,8 @@ job "whoami" {
         }
       }
 
+      shutdown_delay = "2s"
+
       resources {
         cpu    = 50
         memory = 32

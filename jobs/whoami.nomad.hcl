@@ -66,6 +66,9 @@ job "whoami" {
       kill_signal  = "SIGTERM"
       kill_timeout = "5s"
 
+      # Requests still arrive for a moment after Nomad has begun to stop the task.
+      shutdown_delay = "2s"
+
       resources {
         cpu    = 50
         memory = 32

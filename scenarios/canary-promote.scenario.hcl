@@ -2,7 +2,7 @@
 # is promoted.
 
 scenario "canary-promote" {
-  description = "a canary of a new version runs beside the old instances, and after its promotion the others are updated; no request is lost, except at instances that are being stopped"
+  description = "a canary of a new version runs beside the old instances, and after its promotion the others are updated; no request is lost"
 
   needs {
     servers = 1

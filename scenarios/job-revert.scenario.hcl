@@ -1,7 +1,7 @@
 # A new version turns out to be bad. The job is reverted to the old one while users send requests to it.
 
 scenario "job-revert" {
-  description = "a job is reverted to its first version under load: there are always enough healthy instances, and no request is lost, except at instances that are being stopped"
+  description = "a job is reverted to its first version under load: there are always enough healthy instances, and no request is lost"
 
   needs {
     servers = 1

@@ -2,7 +2,7 @@
 # says how many instances are replaced at a time.
 
 scenario "job-rollout" {
-  description = "a new version replaces the old one instance by instance: there are always enough healthy instances, and no request is lost, except at instances that are being stopped"
+  description = "a new version replaces the old one instance by instance: there are always enough healthy instances, and no request is lost"
 
   needs {
     servers = 1

@@ -1,7 +1,7 @@
 # A service gets more instances, and then fewer, while users send requests to it.
 
 scenario "scale-up-down" {
-  description = "a service is scaled from 3 to 6 instances and back: no request is lost, except at instances that are being stopped"
+  description = "a service is scaled from 3 to 6 instances and back: no request is lost"
 
   needs {
     servers = 1

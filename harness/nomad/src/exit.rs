@@ -1,4 +1,4 @@
-//! The exit codes of `rehearse`. They are the same for all commands (`docs/troubleshooting.md`, "Exit codes").
+//! The exit codes of `rehearse`. They are the same for all commands (`docs/results.md`).
 
 use std::process::ExitCode;
 

@@ -19,6 +19,10 @@ pub enum RunFindingKind {
     LeftOut,
     /// Something that would decide the result, but that an entry of `--accept` names.
     Accepted,
+    /// A job has stopped at an accepted failure, so its remaining steps and runs are left out.
+    Abandoned,
+    /// Something that passes by default, but not with `--strict` or `--require-requests`.
+    Unconfirmed,
     /// A mistake that does not fail this run.
     Warning,
     /// Something that must be true in production, and that `--strict` does not take for granted.
@@ -51,7 +55,7 @@ pub enum RunFindingKind {
     PassedJobs,
     /// What a job got in place of the real thing. That may be why it has not started, so it is not tested.
     Substitute,
-    /// Why it is not known whether a job's programs work, although nothing has failed.
+    /// Why it is not known whether a job's programs work, although nothing has failed, e.g. a stand-in.
     Unproven,
     /// A job that has not passed was down, and has not only lost requests or data.
     Down,
@@ -102,7 +106,9 @@ impl RunFindingKind {
             Self::Assumed => "assumed: ",
             Self::Changed => "changed: ",
             Self::Tested => "tested: ",
-            Self::NotTested | Self::Unproven => "not tested: ",
+            Self::NotTested | Self::Unproven | Self::Abandoned | Self::Unconfirmed => {
+                "not tested: "
+            }
             Self::Substitute => "possible cause: ",
             Self::Down => "down: ",
             Self::NoWorse | Self::Worse => "before the change: ",
@@ -155,6 +161,8 @@ pub enum RunFindingSubject {
     Topic(String),
     /// The value of `--fact` that confirms an assumption.
     Fact(String),
+    /// The value of `--accept` that accepts it.
+    Entry(String),
 }
 
 /// A place in the user's files.

@@ -3,6 +3,8 @@
 //! Clusters are used through the trait [`target::Target`], so the same scenario runs on Docker and on AWS.
 
 #[doc(hidden)]
+pub mod accept;
+#[doc(hidden)]
 pub mod compare;
 mod failure_kind;
 pub mod fault;

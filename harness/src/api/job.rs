@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use rehearse_nomad::spelling::suggest;
+use rehearse_scenario::accept::{Acceptance, ConcernKind};
 use rehearse_scenario::job::adapt::{NomadVariables, ParsedJob};
 
 use crate::Failure;
@@ -30,7 +31,7 @@ pub(super) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(120);
 /// ```
 ///
 /// As with `rehearse job run`, the job is adapted to what the cluster offers, e.g. to its datacenter, and each
-/// assumption is printed. Unlike there, a task that cannot run its own program is an error.
+/// assumption is printed. A task that cannot run its own program is an error, unless you [accept](Job::accept) that.
 #[derive(Clone)]
 #[must_use = "a job does nothing until it is deployed"]
 pub struct Job {
@@ -42,6 +43,7 @@ pub struct Job {
     allows_stand_ins: bool,
     is_strict: bool,
     facts: Vec<String>,
+    accepted: Vec<String>,
     policies: Vec<PathBuf>,
     programs: BTreeMap<String, PathBuf>,
     volume_clients: BTreeMap<String, Vec<String>>,
@@ -60,6 +62,7 @@ impl Job {
             allows_stand_ins: false,
             is_strict: false,
             facts: Vec::new(),
+            accepted: Vec::new(),
             policies: Vec::new(),
             programs: BTreeMap::new(),
             volume_clients: BTreeMap::new(),
@@ -72,7 +75,7 @@ impl Job {
     /// With the driver `docker`, an image with the program, its libraries and a shell replaces the task's image. With
     /// `raw_exec` and `exec`, the program replaces the command and its download. The arguments stay.
     ///
-    /// The job is then [strict](Job::strict) and gets no stand-ins, and its deployment fails at the first panic.
+    /// The job is then [strict](Job::strict), and its deployment fails at the first panic.
     pub fn program(mut self, task: impl Into<String>, path: impl Into<PathBuf>) -> Self {
         self.programs.insert(task.into(), path.into());
         self
@@ -117,13 +120,20 @@ impl Job {
         self
     }
 
-    /// Lets a built-in web server take the place of a task whose program or image is not here.
+    /// Accepts a known finding, as `--accept` does, e.g. `web:lost-requests`. The error names the entry.
+    pub fn accept(mut self, entry: impl Into<String>) -> Self {
+        self.accepted.push(entry.into());
+        self
+    }
+
+    /// [Accepts](Job::accept) `stand-in` for its jobs: a built-in web server takes the place of a task whose program or
+    /// image is not here.
     pub fn allow_stand_ins(mut self) -> Self {
         self.allows_stand_ins = true;
         self
     }
 
-    /// Refuses the job if something about production would have to be assumed, as `--strict` does.
+    /// Makes the result inconclusive if something about production must be assumed, as `--strict` does.
     pub fn strict(mut self) -> Self {
         self.is_strict = true;
         self
@@ -189,15 +199,14 @@ impl Job {
                 suggest(name, declared)
             )));
         }
-        if self.is_strict {
-            all.no_assumptions = Some("Job::strict");
-        }
-        if !self.programs.is_empty() {
-            all.no_assumptions = Some("Job::program");
-            all.no_stand_ins = Some("a job with `Job::program` gets no stand-ins");
-        } else if !self.allows_stand_ins {
-            all.no_stand_ins
-                .get_or_insert("neither `Job::program` nor `Job::allow_stand_ins` was called");
+        let criteria = &mut all.criteria;
+        criteria.is_strict |= self.is_strict || !self.programs.is_empty();
+        criteria.accepted.extend(read_entries(&self.accepted)?);
+        if self.allows_stand_ins {
+            let ids = jobs.iter().filter_map(|job| job.file.id());
+            criteria
+                .accepted
+                .extend(ids.map(|id| ConcernKind::StandIn.of(&id)));
         }
         all.production
             .volume_clients
@@ -223,6 +232,14 @@ impl Job {
         }
         Ok(jobs)
     }
+}
+
+pub(super) fn read_entries(texts: &[String]) -> Result<Vec<Acceptance>, Failure> {
+    let read = |text: &String| {
+        let entry = text.parse();
+        entry.map_err(|why| Failure::input_line(&format!("cannot accept `{text}`: {why}")))
+    };
+    texts.iter().map(read).collect()
 }
 
 pub(super) fn read_all(jobs: &[Job]) -> Result<UserJobFiles, Failure> {

@@ -8,18 +8,18 @@ use rehearse_cluster::cluster::disclose;
 use rehearse_nomad::client::types::{AllocStub, TaskState};
 use rehearse_nomad::client::{Api, ApiError, DEFAULT_NAMESPACE, cause};
 use rehearse_nomad::directory::AgentDirectory;
-use rehearse_nomad::exit::Exit;
 use rehearse_nomad::poll::{self, PollError, PollOutcome, eventually};
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_scenario::job::JobName;
 use rehearse_scenario::job::adapt::FittedJob;
 use rehearse_scenario::job::adapt::json::text_or;
+use rehearse_scenario::report::Verdict;
 
 use super::deployment::{INTERVAL, failed, servers};
 use super::job::{Job, read_all};
 use super::test_host::{for_test, noting_load, print};
 use crate::deploy::launch::JobCluster;
-use crate::deploy::{JobsToStart, UserJobFiles, allocations, exit_code, has_canaries};
+use crate::deploy::{JobsToStart, UserJobFiles, allocations, has_canaries, note_on_unused};
 use crate::{ClusterExt as _, Deployment, Failure, TaskOutput, secrets};
 
 /// With a box, this large future is compiled here, and not in each of the user's test programs.
@@ -87,12 +87,15 @@ async fn run(
         }
     };
     let text = hidden(outcome.text(false));
-    match exit_code(std::slice::from_ref(&outcome)) {
-        Exit::Passed => print(&text),
-        exit => return Err(Failure::not_passed(exit, text)),
+    match outcome.verdict() {
+        Verdict::Passed => print(&text),
+        verdict => return Err(Failure::not_passed(verdict.into(), text)),
     }
-    for assumption in outcome.assumptions {
-        disclose(&hidden(format!("assumed: job `{id}`: {assumption}")));
+    if let Some(note) = note_on_unused(&jobs.files.given.criteria, &outcome.findings) {
+        print(&note);
+    }
+    for finding in outcome.findings {
+        disclose(&hidden(finding.of_job(&id).to_string()));
     }
     let mut deployment = cluster.job(&name.qualified()).await?;
     let differences = adapted.fitted.changes.differences();

@@ -46,6 +46,8 @@ pub enum FindingKind {
     Changed,
     /// Something that the run has left out.
     NotTested,
+    /// What would have decided the result, if you had not [accepted](crate::Rehearsal::accept) it.
+    Accepted,
     /// Anything else.
     Note,
 }
@@ -72,11 +74,15 @@ impl Finding {
                 RunFindingKind::Problem => FindingKind::Problem,
                 RunFindingKind::Warning | RunFindingKind::Doubt => FindingKind::Warning,
                 RunFindingKind::Assumed | RunFindingKind::BootAssumed => FindingKind::Assumed,
+                RunFindingKind::Accepted => FindingKind::Accepted,
                 RunFindingKind::Changed => FindingKind::Changed,
                 RunFindingKind::NotTested
                 | RunFindingKind::BootNotTested
                 | RunFindingKind::OnlyChecks
                 | RunFindingKind::Substitute
+                | RunFindingKind::Abandoned
+                | RunFindingKind::Unconfirmed
+                | RunFindingKind::LeftOut
                 | RunFindingKind::Unproven => FindingKind::NotTested,
                 _ => FindingKind::Note,
             },

@@ -12,11 +12,12 @@ use rehearse_scenario::runner::UserAgentConfig;
 use rehearse_scenario::scenario::JOB_TEMPLATE;
 
 use super::boot::refuse_own_agents;
-use super::job::{Job, read_all};
+use super::job::{Job, read_all, read_entries};
 use super::test_host::{TestHost, for_test, print};
 use crate::job_test::JobsUnderTest;
 use crate::runs::{
-    self, ClusterSource, NewClusters, Reporter, RunOptions, ScenarioRun, ScenarioSelection,
+    self, ClusterSource, NewClusters, Reporter, RunOptions, RunsSummary, ScenarioRun,
+    ScenarioSelection,
 };
 use crate::{Failure, Outcome, Terraform, secrets};
 
@@ -34,6 +35,7 @@ pub struct Rehearsal {
     check: Option<String>,
     seed: Option<u64>,
     allows_commands: bool,
+    accepted: Vec<String>,
     expected: Verdict,
     builder: Option<ClusterBuilder>,
     terraform: Option<Terraform>,
@@ -64,14 +66,15 @@ impl Rehearsal {
             check: None,
             seed: None,
             allows_commands: false,
+            accepted: Vec::new(),
             expected: Verdict::Passed,
             builder: None,
             terraform: None,
         }
     }
 
-    /// Runs this job in place of the scenario's sample job. May be repeated. What one of the jobs refuses, e.g.
-    /// stand-ins, is refused for all.
+    /// Runs this job in place of the scenario's sample job. May be repeated. If one of the jobs is
+    /// [strict](Job::strict), all are.
     pub fn job(mut self, job: impl Into<Job>) -> Self {
         self.jobs.push(job.into());
         self.selection.has_jobs = true;
@@ -133,6 +136,12 @@ impl Rehearsal {
         self
     }
 
+    /// Accepts a known finding, as `--accept` does, e.g. `web:lost-requests`. The error names the entry.
+    pub fn accept(mut self, entry: impl Into<String>) -> Self {
+        self.accepted.push(entry.into());
+        self
+    }
+
     /// Expects this verdict instead of [`Verdict::Passed`], e.g. to show that a scenario finds a mistake.
     pub fn expect(mut self, verdict: Verdict) -> Self {
         self.expected = verdict;
@@ -157,7 +166,7 @@ impl Rehearsal {
     /// Unless the scenario has passed: also if it was skipped or inconclusive, or could not run your jobs. The error has
     /// the cause, the measurements, and the folder with the logs.
     pub async fn run(&self) -> Result<Report, Failure> {
-        Ok(deciding(&self.verify().await?.reports).clone())
+        Ok(self.deciding(&self.verify().await?.reports).clone())
     }
 
     /// Like [`Rehearsal::run`], and returns all reports with their findings.
@@ -215,7 +224,9 @@ impl Rehearsal {
     /// # Errors
     /// As for [`Rehearsal::run`].
     pub async fn run_on(&self, cluster: &Cluster) -> Result<Report, Failure> {
-        Ok(deciding(&self.verify_on(cluster).await?.reports).clone())
+        Ok(self
+            .deciding(&self.verify_on(cluster).await?.reports)
+            .clone())
     }
 
     async fn on_existing(&self, cluster: &Cluster) -> Result<Outcome, Failure> {
@@ -338,7 +349,13 @@ impl Rehearsal {
         for header in &self.headers {
             secrets::add_header(&mut secrets, header);
         }
-        let reporter = Reporter::open(&folder, &runs, secrets, test.clone());
+        let of_jobs = inputs
+            .watched
+            .as_ref()
+            .map(|jobs| jobs.files.given.criteria.clone());
+        let mut criteria = of_jobs.unwrap_or_default();
+        criteria.accepted.extend(read_entries(&self.accepted)?);
+        let reporter = Reporter::open(&folder, &runs, secrets, test.clone()).judging_by(criteria);
         let options = RunOptions {
             keep_failed: test.setup.request.options.keep,
             watched: inputs.watched.as_ref(),
@@ -347,10 +364,13 @@ impl Rehearsal {
             ..RunOptions::new(&test.host(), clusters, &reporter)
         };
         let outcome = Box::pin(runs::run_all(&options, runs)).await;
-        let reports = reporter.finish(&outcome).reports;
+        let RunsSummary {
+            reports, verdict, ..
+        } = reporter.finish(&outcome);
         outcome?;
         let summary = report::terminal_summary(&reports, false);
         for kind in [
+            RunFindingKind::Accepted,
             RunFindingKind::Assumed,
             RunFindingKind::BootAssumed,
             RunFindingKind::OnlyChecks,
@@ -359,25 +379,28 @@ impl Rehearsal {
                 disclose(&finding.to_string());
             }
         }
-        let outcome = Outcome::of(reports);
-        let report = deciding(&outcome.reports);
-        if report.verdict != self.expected {
+        if verdict != self.expected {
+            let deciding = reports.iter().find(|run| run.counts_as() == Some(verdict));
+            let name = deciding.map_or(&self.selection.patterns[0], |run| &run.scenario);
             let text = format!(
-                "the verdict of `{}` is {}, not {}\n{summary}",
-                report.scenario, report.verdict, self.expected
+                "the verdict of `{name}` is {verdict}, not {}\n{summary}",
+                self.expected
             );
-            return Err(Failure::not_passed(Exit::Failed, text));
+            let code = match self.expected {
+                Verdict::Passed => verdict.into(),
+                _ => Exit::Failed,
+            };
+            return Err(Failure::not_passed(code, text));
         }
         print(&summary);
-        Ok(outcome)
+        Ok(Outcome::of(reports))
     }
-}
 
-/// Returns the first run that has failed, or else the first that has not passed, or else the first.
-fn deciding(reports: &[Report]) -> &Report {
-    let failed = reports.iter().find(|run| run.verdict == Verdict::Failed);
-    failed
-        .or(reports.iter().find(|run| run.verdict != Verdict::Passed))
-        .or(reports.first())
-        .expect("the first run is never cancelled")
+    /// Returns the first run that has the expected verdict, or else the first.
+    fn deciding<'r>(&self, reports: &'r [Report]) -> &'r Report {
+        let expected = reports.iter().find(|run| run.verdict == self.expected);
+        expected
+            .or(reports.first())
+            .expect("the first run is never cancelled")
+    }
 }

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use rehearse_nomad::companion::Product;
 use rehearse_nomad::escape;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_scenario::job::adapt::{
@@ -22,6 +23,8 @@ pub struct FittedUserJob {
     pub(crate) lines: JobSettingLocations,
     /// The warnings of `job check`, and those about the change of `--since`.
     pub(crate) remarks: Vec<RunFinding>,
+    /// What the user has chosen to mock on its cluster.
+    pub(crate) chosen_mocks: Vec<Product>,
 }
 
 /// Returns for each job what a run would find wrong before it starts, as far as that needs no cluster.
@@ -49,6 +52,7 @@ pub fn flaws(jobs: &[UserJob]) -> Vec<Vec<RunFinding>> {
             fitted,
             lines,
             remarks: Vec::new(),
+            chosen_mocks: Vec::new(),
         };
         let changes = job
             .changes(ChangeKind::Mistake)
@@ -86,15 +90,24 @@ impl FittedUserJob {
             })
     }
 
-    /// Returns the assumptions that the user has not confirmed, each at its first place.
-    pub fn assumptions(&self, given: &JobInputs) -> Vec<RunFinding> {
+    /// Returns what ran as a stand-in, and the assumptions that the user has not confirmed, each at its first place.
+    fn doubts(&self, given: &JobInputs) -> Vec<RunFinding> {
         let (mut named, mut findings) = (Vec::new(), Vec::new());
         for (change, fact) in self.facts() {
             if !fact.is_confirmed_by(&given.production.facts) && !named.contains(&fact) {
                 named.push(fact);
-                findings.push(fact.finding(self.place(change)));
+                let place = self.place(change);
+                let stand_in = fact.stand_in(self.fitted.id(), place, &self.chosen_mocks);
+                findings.push(stand_in.unwrap_or_else(|| fact.finding(place)));
             }
         }
+        findings
+    }
+
+    /// Returns its doubts as the user's criteria judge them, for a job that starts outside of a scenario.
+    pub fn judged_doubts(&self, given: &JobInputs) -> Vec<RunFinding> {
+        let mut findings = self.doubts(given);
+        given.criteria.apply(&mut findings);
         findings
     }
 
@@ -160,7 +173,7 @@ impl FittedUserJob {
     /// Returns all that a report must say about the job, except for its mistakes.
     pub(crate) fn findings(&self, given: &JobInputs) -> impl Iterator<Item = RunFinding> {
         let mut findings = self.warnings();
-        findings.extend(self.assumptions(given));
+        findings.extend(self.doubts(given));
         for difference in self.fitted.changes.differences() {
             findings.push(RunFindingKind::Changed.with(difference.to_string()));
         }
@@ -195,7 +208,7 @@ impl FittedUserJob {
         }
     }
 
-    /// Refuses stand-ins or assumptions, if the user has asked for that.
+    /// Refuses stand-ins, if the job must not have any.
     pub(crate) fn check(&self, given: &JobInputs) -> Result<(), Failure> {
         let mut problems = Vec::new();
         for (change, fact) in self.facts() {
@@ -204,13 +217,6 @@ impl FittedUserJob {
                     "{}: task `{}` cannot run its own program here, and {rule}: {why}",
                     self.place(change),
                     change.spot.owner()
-                ));
-            }
-        }
-        if let Some(method) = given.no_assumptions {
-            for RunFinding { text, .. } in self.assumptions(given) {
-                problems.push(format!(
-                    "`{method}` does not allow the assumption that {text}"
                 ));
             }
         }

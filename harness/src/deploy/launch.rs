@@ -8,6 +8,7 @@ use rehearse_cluster::local::LocalCluster;
 use rehearse_jobspec::jobspec::{self, Values};
 use rehearse_nomad::client::types::{Job, JobRegistered};
 use rehearse_nomad::client::{Api, ApiError, Query};
+use rehearse_nomad::companion::Product;
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::escape;
 use rehearse_nomad::secrets::RunSecrets;
@@ -15,6 +16,7 @@ use rehearse_nomad::spec::Pull;
 use rehearse_nomad::spelling::suggest;
 use rehearse_nomad::target::Target as _;
 use rehearse_plan::job_check::unrendered;
+use rehearse_scenario::accept::Criteria;
 use rehearse_scenario::job::JobName;
 use rehearse_scenario::job::adapt::{
     self, Assumption, ClusterFeatures, FittedJob, JobSettingPath, NomadVariables, ParsedJob,
@@ -69,6 +71,16 @@ impl<'c> JobCluster<'c> {
         })
     }
 
+    /// Returns what the user has chosen to mock. Simulated agents have nothing else.
+    fn chosen_mocks(&self) -> Vec<Product> {
+        let record = self.target.record();
+        if record.engine.simulated {
+            vec![Product::Consul, Product::Vault]
+        } else {
+            record.mocks.clone()
+        }
+    }
+
     /// Like [`Self::look`], but all jobs run in `default`, where the steps of a scenario expect them.
     pub(crate) async fn for_scenario(
         cluster: &'c LocalCluster,
@@ -109,8 +121,8 @@ pub struct JobInputs {
     pub production: ProductionFacts,
     /// Why a job that needs a stand-in is refused, as a part of the message.
     pub no_stand_ins: Option<&'static str>,
-    /// The method because of which assumptions are refused.
-    pub no_assumptions: Option<&'static str>,
+    /// For jobs that start outside of a scenario, and for those of a test.
+    pub criteria: Criteria,
     /// Secrets in the values of other jobs.
     pub other_secrets: RunSecrets,
     /// The names of the services that supporting jobs register.
@@ -278,6 +290,7 @@ pub(super) async fn fitted(
         fitted,
         lines,
         remarks,
+        chosen_mocks: site.chosen_mocks(),
     })
 }
 

@@ -27,13 +27,10 @@ pub use self::fitted_job::{FittedUserJob, flaws};
 pub use self::follow::{FollowedJobResult, follow};
 pub use self::named::{all_jobs, find_job};
 pub use self::progress::has_canaries;
-pub use self::start::{JobStartOutcome, JobsToStart, exit_code};
+pub use self::start::{JobStartOutcome, JobsToStart, note_on_unused, verdict_with};
 pub use self::user_job::{UserJob, VariableRecipients, read_values};
 use crate::excerpt::Excerpts;
 use crate::failure::Failure;
-
-/// Why `--strict` refuses jobs with assumptions.
-pub const ASSUMED: &str = "the jobs work only if the assumptions above are true";
 
 /// How long the scheduler may take to see that a job was stopped, before it is purged.
 pub const PURGE_WITHIN: Duration = Duration::from_secs(60);

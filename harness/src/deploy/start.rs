@@ -5,9 +5,11 @@ use std::time::{Duration, Instant};
 use futures::stream::{self, StreamExt as _};
 use rehearse_cluster::local::LocalCluster;
 use rehearse_nomad::escape;
-use rehearse_nomad::exit::Exit;
+use rehearse_nomad::finding::{RunFinding, RunFindingKind};
+use rehearse_scenario::accept::{ConcernKind, Criteria, withholds_pass};
 use rehearse_scenario::job::JobName;
 use rehearse_scenario::job::adapt::JobDifference;
+use rehearse_scenario::report::Verdict;
 use serde::Serialize;
 
 use super::files::{PARALLEL, UserJobFiles};
@@ -49,6 +51,8 @@ pub struct JobStartOutcome {
     pub differences: Vec<JobDifference>,
     /// What must be true in production.
     pub assumptions: Vec<String>,
+    /// Its stand-ins and assumptions, and what the user has accepted.
+    pub findings: Vec<RunFinding>,
     /// The lines to print below the reason.
     #[serde(skip)]
     details: Vec<String>,
@@ -110,8 +114,10 @@ impl JobsToStart {
         outcome.namespace = Some(adapted.namespace().to_owned());
         outcome.stand_ins.clone_from(&adapted.stand_ins);
         outcome.differences = adapted.changes.differences();
-        let assumptions = fitted_job.assumptions(given).into_iter();
-        outcome.assumptions = assumptions.map(|assumed| assumed.text).collect();
+        outcome.findings = fitted_job.judged_doubts(given);
+        let findings = outcome.findings.iter();
+        let assumptions = findings.filter(|found| found.kind == RunFindingKind::Assumed);
+        outcome.assumptions = assumptions.map(|assumed| assumed.text.clone()).collect();
         for warning in fitted_job.warnings() {
             outcome.details.push(format!("  {warning}"));
         }
@@ -160,6 +166,15 @@ impl JobStartOutcome {
         self.state == State::Up
     }
 
+    pub fn verdict(&self) -> Verdict {
+        let of_start = match self.state {
+            State::Up | State::Registered => Verdict::Passed,
+            State::NotSettled => Verdict::Inconclusive,
+            State::Failed => Verdict::Failed,
+        };
+        verdict_with(of_start, &self.findings)
+    }
+
     /// Puts a diagnosis first. The reason that was observed moves below it.
     fn explain(&mut self, explanation: Option<(String, Vec<String>)>) {
         if let Some((cause, mut details)) = explanation {
@@ -170,7 +185,7 @@ impl JobStartOutcome {
         }
     }
 
-    /// Returns a line about the job, and one for each assumption.
+    /// Returns a line about the job, and one for each finding.
     pub fn text(&self, with_changes: bool) -> String {
         let name = match (&self.namespace, &self.job) {
             (Some(namespace), Some(id)) => format!(
@@ -182,6 +197,9 @@ impl JobStartOutcome {
         };
         let seconds = format!("{}.{}", self.after_ms / 1000, self.after_ms % 1000 / 100);
         let state = match self.state {
+            State::Up if self.verdict() != Verdict::Passed => {
+                format!("up after {seconds} s, but not tested")
+            }
             State::Up => format!("up after {seconds} s"),
             State::Registered => {
                 "registered: it runs on its schedule, or when it is dispatched".to_owned()
@@ -192,8 +210,8 @@ impl JobStartOutcome {
         let reason = self.reason.as_ref().map(|why| format!(": {why}"));
         let mut lines = vec![format!("{name}: {state}{}", reason.unwrap_or_default())];
         lines.extend_from_slice(&self.details);
-        for text in &self.assumptions {
-            lines.push(format!("  assumed: {text}"));
+        for finding in &self.findings {
+            lines.push(format!("  {finding}"));
         }
         if with_changes {
             for change in &self.differences {
@@ -204,14 +222,20 @@ impl JobStartOutcome {
     }
 }
 
-/// Returns the exit code of a successful `up`, which depends on its jobs.
-pub fn exit_code(outcomes: &[JobStartOutcome]) -> Exit {
-    let has = |state| outcomes.iter().any(|outcome| outcome.state == state);
-    if has(State::Failed) {
-        Exit::Failed
-    } else if has(State::NotSettled) {
-        Exit::Inconclusive
-    } else {
-        Exit::Passed
-    }
+/// Returns the result of a job whose start has had this one, and that has these findings.
+pub fn verdict_with(of_start: Verdict, findings: &[RunFinding]) -> Verdict {
+    let doubts = findings.iter().filter(|found| withholds_pass(found));
+    Verdict::combine(doubts.map(|_| Verdict::Inconclusive).chain([of_start]))
+}
+
+/// Like [`Criteria::note_on_unused`], for the entries that can apply outside of a scenario.
+pub fn note_on_unused<'f>(
+    criteria: &Criteria,
+    findings: impl IntoIterator<Item = &'f RunFinding>,
+) -> Option<String> {
+    let mut criteria = criteria.clone();
+    criteria
+        .accepted
+        .retain(|entry| matches!(entry.kind, ConcernKind::StandIn | ConcernKind::Mock));
+    criteria.note_on_unused(findings)
 }

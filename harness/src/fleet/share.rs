@@ -79,15 +79,9 @@ mod tests {
     use rehearse_scenario::scenario::Scenario;
 
     use super::*;
-    use crate::job_test::RunPurpose;
 
     fn runs(seeds: std::ops::Range<u64>) -> Vec<ScenarioRun> {
-        let run = |seed| ScenarioRun {
-            part: RunPurpose::Alone,
-            scenario: Scenario::new("s", ""),
-            argument: "s".to_owned(),
-            seed,
-        };
+        let run = |seed| ScenarioRun::alone(Scenario::new("s", ""), "s".to_owned(), seed);
         seeds.map(run).collect()
     }
 

@@ -90,7 +90,8 @@ async fn run_old_versions(
         &runs,
         hidden,
         printer,
-    );
+    )
+    .judging_by(options.reporter.criteria());
     let with_old_jobs = RunOptions {
         watched: Some(&old),
         interrupt: options.interrupt.clone(),

@@ -431,6 +431,7 @@ impl JobsUnderTest {
                     fitted: FittedJob::default(),
                     lines: file.lines(),
                     remarks: Vec::new(),
+                    chosen_mocks: Vec::new(),
                 },
                 result => result?,
             };

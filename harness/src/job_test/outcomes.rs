@@ -17,7 +17,7 @@ impl JobsUnderTest {
     pub fn outcomes(&self, secrets: &RunSecrets) -> JobOutcomes {
         let mut outcomes = JobOutcomes::default();
         outcomes.mode = self.mode;
-        outcomes.criteria = ChangeCriteria {
+        outcomes.of_changes = ChangeCriteria {
             fails_on_untested: false,
             facts: self.files.given.production.facts.clone(),
             secrets: secrets.clone(),
@@ -40,7 +40,7 @@ impl JobsUnderTest {
         outcomes: &mut JobOutcomes,
     ) {
         let Some(since) = &self.since else { return };
-        let secrets = &outcomes.criteria.secrets.clone();
+        let secrets = &outcomes.of_changes.secrets.clone();
         for job in since
             .changed_skipped
             .iter()
@@ -63,7 +63,7 @@ impl JobsUnderTest {
         reads_hcl1: bool,
         outcomes: &mut JobOutcomes,
     ) -> Result<(), Failure> {
-        let secrets = &outcomes.criteria.secrets.clone();
+        let secrets = &outcomes.of_changes.secrets.clone();
         let mut failures = Vec::new();
         for (job, profile) in self.files.jobs.iter().zip(self.profiles()) {
             let (id, Err(failure)) = (&profile.id, job.check(version, reads_hcl1)) else {

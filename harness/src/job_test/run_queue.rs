@@ -7,7 +7,7 @@ use rehearse_scenario::job_test::report::JobOutcomes;
 use rehearse_scenario::report::FullReport;
 
 use super::{JobsUnderTest, RunPurpose};
-use crate::runs::ScenarioRun;
+use crate::runs::{ScenarioRun, passed};
 
 /// The runs that have not begun, with their numbers.
 #[derive(Default)]
@@ -84,13 +84,16 @@ impl RunQueue {
         }
         let outcomes = self.outcomes.entry(run.seed).or_default();
         outcomes.record(report);
-        if run.part == RunPurpose::Start && !report.jobs().iter().any(|job| report.has_passed(job))
+        // The runs of jobs whose failures are accepted are not missing, so they are cancelled below.
+        if run.part == RunPurpose::Start
+            && !passed(report)
+            && !report.jobs().iter().any(|job| report.has_passed(job))
         {
             self.close();
             return cancelled;
         }
         let mut observed = report.observed.iter();
-        // In `run app`, a stand-in can pass.
+        // `run app` takes stand-ins through all its runs.
         let has_only_stand_ins = self.mode == JobTestMode::JobTest
             && run.part == RunPurpose::Start
             && observed.all(|(job, seen)| !seen.has_own_program || !report.has_passed(job));

@@ -397,6 +397,8 @@ impl<'a> LiveSession<'a> {
         let request = runner::RunRequest {
             seed: run.seed,
             folder: Some(run.folder(reporter, reporting.repeat_options)?),
+            criteria: reporter.criteria(),
+            is_named: run.is_named(),
             keep_failed: reporting.keep_failed,
             interrupt: reporting.interrupt.clone(),
             listener: reporter.printer().listener(&run.scenario.name, target),

@@ -2,7 +2,6 @@
 
 use std::path::Path;
 
-use rehearse_nomad::finding::RunFindingKind;
 use rehearse_nomad::timeline::TimelineRecorder;
 use rehearse_scenario::compare::ComparisonSide;
 use rehearse_scenario::compare::matrix::{CellReport, MatrixReport};
@@ -15,18 +14,14 @@ use super::CellPlan;
 use super::run::{RECEIPT, Receipt};
 use crate::failure::Failure;
 
-/// Writes the files about all cells. `if_missing` is the verdict of a cell without a report.
-pub fn merge(
-    plans: &[CellPlan],
-    reports: &Path,
-    if_missing: Verdict,
-) -> Result<MatrixReport, Failure> {
+/// Writes the files about all cells.
+pub fn merge(plans: &[CellPlan], reports: &Path) -> Result<MatrixReport, Failure> {
     let (mut cells, mut sides) = (Vec::new(), Vec::new());
     for plan in plans {
         let (name, folder) = (plan.cell.name.clone(), plan.folder(reports)?);
         let mut runs = plan
             .read_runs(&folder)
-            .unwrap_or_else(|why| plan.not_run(if_missing, &why));
+            .unwrap_or_else(|why| plan.not_run(&why));
         let mut side = ComparisonSide {
             name: name.clone(),
             runs: Default::default(),
@@ -92,7 +87,7 @@ impl CellPlan {
             .as_deref()
             .unwrap_or("the command ended early");
         let mut runs: Vec<FullReport> = match read_json(&folder.join("results.json")) {
-            Err(_) if !receipt.has_passed => return Ok(self.not_run(Verdict::Inconclusive, error)),
+            Err(_) if !receipt.has_passed => return Ok(self.not_run(error)),
             runs => runs?,
         };
         for run in &mut runs {
@@ -102,17 +97,15 @@ impl CellPlan {
                 .as_ref()
                 .and_then(|path| Path::new(path).file_name());
             run.evidence = name.map(|name| folder.join(name).display().to_string());
-            if run.verdict <= Verdict::Skipped
-                && let Some(why) = self.why_not_enough(run)
+            if run.verdict == Verdict::Passed
+                && let Some(why) = self.why_other_agents(run)
             {
                 (run.verdict, run.reason) = (Verdict::Inconclusive, Some(why));
             }
         }
-        if !receipt.has_passed && runs.iter().all(|run| run.verdict <= Verdict::Skipped) {
-            for run in &mut runs {
-                run.verdict = Verdict::Inconclusive;
-                run.reason.get_or_insert_with(|| error.to_owned());
-            }
+        let verdict = Verdict::combine(runs.iter().filter_map(FullReport::counts_as));
+        if !receipt.has_passed && verdict == Verdict::Passed {
+            runs.extend(self.not_run(error).into_iter().take(1));
         }
         if runs.is_empty() {
             return Err("its report has no runs".to_owned());
@@ -120,46 +113,29 @@ impl CellPlan {
         Ok(runs)
     }
 
-    /// Returns why a run that has not failed does not count for this cell.
-    fn why_not_enough(&self, run: &FullReport) -> Option<String> {
+    /// Returns why a run does not count for this cell.
+    fn why_other_agents(&self, run: &FullReport) -> Option<String> {
         let cell = &self.cell;
-        if run.not_run {
-            return run.reason.clone();
-        }
-        if run.verdict == Verdict::Skipped {
-            let reason = run.reason.as_deref().unwrap_or_default();
-            return (!self.allows_skips)
-                .then(|| format!("it was skipped, and the cell has no `allow_skips`: {reason}"));
-        }
         let is_as_asked = run.engine.simulated == (cell.engine == "simulator")
             && run.agents.iter().all(|agent| agent.arch == cell.arch)
             && cell
                 .version
                 .iter()
                 .all(|version| version.to_string() == run.engine.version);
-        if !is_as_asked {
-            return Some(format!(
+        (!is_as_asked).then(|| {
+            format!(
                 "it ran on other agents than the cell names: {}, {}",
                 run.engine_label,
                 run.arch_label()
-            ));
-        }
-        let assumption = run
-            .all(RunFindingKind::Assumed)
-            .next()
-            .map(ToString::to_string);
-        let only_checks = run.all(RunFindingKind::OnlyChecks).next();
-        assumption.or(only_checks.map(|_| crate::runs::ONLY_CHECKS.to_owned()))
+            )
+        })
     }
 
-    fn not_run(&self, verdict: Verdict, why: &str) -> Vec<FullReport> {
+    fn not_run(&self, why: &str) -> Vec<FullReport> {
         let now = TimelineRecorder::new(None).started_at();
         let scenarios = self.cell.scenarios.iter();
         scenarios
-            .map(|name| Report {
-                verdict,
-                ..Report::not_started(&Scenario::new(name, ""), 0, &now, Some(why))
-            })
+            .map(|name| Report::not_started(&Scenario::new(name, ""), 0, &now, Some(why)))
             .map(FullReport::from)
             .collect()
     }

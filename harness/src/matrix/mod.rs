@@ -64,7 +64,8 @@ pub struct CellPlan {
     pub cell: MatrixCell,
     /// Options of `rehearse run`.
     pub options: Vec<String>,
-    allows_skips: bool,
+    /// Whether the file names its scenarios.
+    has_names: bool,
     /// Whether the file names its runner.
     has_own_runner: bool,
 }
@@ -96,7 +97,7 @@ pub(crate) struct Group {
     archs: Vec<Arch>,
     emulated: Vec<Arch>,
     options: Vec<String>,
-    allows_skips: bool,
+    has_names: bool,
     scenarios: Vec<String>,
 }
 
@@ -141,7 +142,7 @@ fn expand(group: &Group, runners: Option<&BTreeMap<Arch, String>>) -> Vec<CellPl
             cells.push(CellPlan {
                 cell,
                 options: options.collect(),
-                allows_skips: group.allows_skips,
+                has_names: group.has_names,
                 has_own_runner: runners.is_some(),
             });
         }

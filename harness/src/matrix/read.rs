@@ -11,6 +11,7 @@ use hcl_edit::structure::{Attribute, Block, Body, Structure};
 use rehearse_cluster::engine::release;
 use rehearse_nomad::escape;
 use rehearse_nomad::spec::Arch;
+use rehearse_scenario::accept::Acceptance;
 use semver::Version;
 
 use super::{CellPlan, CellTrigger, Group, Matrix, expand};
@@ -24,8 +25,12 @@ const KEYS: [&str; 8] = [
     "emulated",
     "scenarios",
     "options",
-    "allow_skips",
+    "accept",
 ];
+
+fn keys() -> String {
+    KEYS.map(|key| format!("`{key}`")).join(", ")
+}
 
 /// A problem in the file.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -154,7 +159,7 @@ impl<'a> Reader<'a> {
                 Structure::Attribute(attribute) if attribute.key.as_str() == "runners" || KEYS.contains(&attribute.key.as_str()) => {}
                 other => self.problem(
                     other.span(),
-                    "unknown entry (expected `cells \"NAME\" { ... }`, one of its keys, or `runners = { ... }`)",
+                    format!("unknown entry (expected `cells \"NAME\" {{ ... }}`, `runners = {{ ... }}`, or one of {})", keys()),
                 ),
             }
         }
@@ -196,10 +201,9 @@ impl<'a> Reader<'a> {
                 .as_attribute()
                 .is_some_and(|attribute| KEYS.contains(&attribute.key.as_str()));
             if !known {
-                let expected = KEYS.map(|key| format!("`{key}`")).join(", ");
                 self.problem(
                     structure.span(),
-                    format!("unknown entry (expected {expected})"),
+                    format!("unknown entry (expected {})", keys()),
                 );
             }
         }
@@ -230,10 +234,14 @@ impl<'a> Reader<'a> {
         let engine = self.engine(block);
         let versions = self.versions(block, &engine, &archs);
         let scenarios = self.scenarios(block);
-        let options = self.words(block, "options", false, |word| {
+        let mut options = self.words(block, "options", false, |word| {
             super::run::check_written_option(word).map(|()| word.to_owned())
         });
-        let allows_skips = self.flag(block, "allow_skips");
+        options.extend(self.words(block, "accept", false, |word| {
+            word.parse()
+                .map(|entry: Acceptance| format!("--accept={entry}"))
+        }));
+        let has_names = self.attribute(block, "scenarios").is_some();
         (self.problems.len() == problems).then_some(Group {
             name,
             when,
@@ -242,7 +250,7 @@ impl<'a> Reader<'a> {
             archs,
             emulated,
             options,
-            allows_skips,
+            has_names,
             scenarios,
         })
     }
@@ -261,16 +269,6 @@ impl<'a> Reader<'a> {
         } else {
             named
         }
-    }
-
-    fn flag(&mut self, block: &'a Block, key: &str) -> bool {
-        let Some(attribute) = self.attribute(block, key) else {
-            return false;
-        };
-        attribute.value.as_bool().unwrap_or_else(|| {
-            self.problem(attribute.value.span(), "expected `true` or `false`");
-            false
-        })
     }
 
     /// Reads a list of words and converts each with `find`.

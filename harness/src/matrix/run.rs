@@ -90,7 +90,7 @@ impl CellPlan {
     /// Removes the results of an earlier run, so that they cannot count for this one.
     pub fn forget_results(&self, reports: &Path) -> Result<(), Failure> {
         let folder = self.folder(reports)?;
-        runs::prepare_folder(&folder)?;
+        let _lock = runs::prepare_folder(&folder)?;
         match std::fs::remove_file(folder.join(RECEIPT)) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => {
                 Err(Failure::environment(error))
@@ -109,8 +109,12 @@ impl CellPlan {
         if let Some(version) = &cell.version {
             command.arg(format!("--nomad-version={version}"));
         }
-        command.args(&self.options).arg("--").args(&cell.scenarios);
-        let is_strict = cell.engine != "simulator" && !self.allows_skips;
+        command.args(&self.options);
+        if self.has_names {
+            command.arg("--").args(&cell.scenarios);
+        }
+
+        let is_strict = cell.engine != "simulator";
         command
             .env("REHEARSE_STRICT", is_strict.to_string())
             .env_remove("GITHUB_STEP_SUMMARY");

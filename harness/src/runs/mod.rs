@@ -7,6 +7,7 @@ mod from;
 mod history;
 pub mod ignored_settings;
 mod new_clusters;
+mod report_lock;
 mod reporter;
 mod selection;
 pub(crate) mod workers;
@@ -23,12 +24,13 @@ use rehearse_nomad::finding::FileLocation;
 use rehearse_nomad::target::{AgentInfo, Target};
 use rehearse_scenario::fault::AnyFault;
 use rehearse_scenario::job::JobTestMode;
-use rehearse_scenario::report::{self, FullReport, Report, Verdict};
+use rehearse_scenario::report::{FullReport, Verdict};
 use rehearse_scenario::runner::ReportFolder;
 use rehearse_scenario::scenario::{self, Scenario, ScenarioSource};
 
 pub use self::from::{BootedConfiguration, checks_agent_files, runs_on_configuration};
 pub use self::new_clusters::{NewClusters, Size};
+pub use self::report_lock::ReportLock;
 use self::reporter::FILES;
 pub use self::reporter::{Reporter, RunsSummary};
 pub use self::selection::{ScenarioSelection, SelectedScenarios};
@@ -58,6 +60,8 @@ pub struct ScenarioRun {
     /// Seed for random choices.
     pub seed: u64,
     pub part: RunPurpose,
+    /// Whether it was selected because the command names no scenario.
+    pub is_default: bool,
 }
 
 impl ScenarioRun {
@@ -68,7 +72,13 @@ impl ScenarioRun {
             argument,
             seed,
             part: RunPurpose::Alone,
+            is_default: false,
         }
+    }
+
+    /// Returns whether the user has asked for its scenario. With `app`, they ask for the jobs.
+    pub(crate) fn is_named(&self) -> bool {
+        !self.is_default && self.part == RunPurpose::Alone
     }
 
     /// Reads the script that its argument names.
@@ -156,8 +166,10 @@ pub fn repeat_command(scenario: &str, seed: u64, options: &str) -> String {
     format!("rehearse run {scenario} --seed {seed}{options}")
 }
 
-/// Checks that reports can be written to the folder, and removes the summary files of an earlier command.
-pub fn prepare_folder(folder: &Path) -> Result<(), Failure> {
+/// Locks the folder, checks that reports can be written to it, and removes the summary files of an earlier command.
+pub fn prepare_folder(folder: &Path) -> Result<ReportLock, Failure> {
+    let lock = ReportLock::take(folder)?;
+
     // Only replace our own files: `results.json` shows that the others are ours, too.
     if let Some((name, _)) = FILES.iter().find(|(name, _)| folder.join(name).exists())
         && *name != FILES[0].0
@@ -172,7 +184,8 @@ pub fn prepare_folder(folder: &Path) -> Result<(), Failure> {
     }
     ReportFolder::try_out(folder)
         .map_err(|error| Failure::environment(error).hint("rehearse run --report DIR"))?;
-    reporter::clear(folder)
+    reporter::clear(folder)?;
+    Ok(lock)
 }
 
 /// Returns the server whose address the user's own commands get.
@@ -257,47 +270,14 @@ pub fn random_seed() -> u64 {
 }
 
 /// Returns whether there is no reason to keep the cluster of a run.
-pub(crate) fn passed(report: &Report) -> bool {
-    matches!(report.verdict, Verdict::Passed | Verdict::Skipped)
-}
-
-/// Returns the exit code of several runs. If runs are missing, success becomes inconclusive; if reports could not be
-/// written, success becomes a problem of this machine.
-fn exit_code(reports: &[FullReport], complete: bool, written: bool) -> Exit {
-    if !report::distinct(rehearse_nomad::finding::RunFindingKind::Worse, reports).is_empty() {
-        return Exit::Failed;
-    }
-    code(report::combined_verdict(reports), complete, written)
-}
-
-/// Returns the exit code of `job test`, which counts jobs and not runs.
-fn exit_code_of_jobs(
-    jobs: &rehearse_scenario::job_test::report::JobOutcomes,
-    reports: &[FullReport],
-    written: bool,
-) -> Exit {
-    let worst = jobs.worst();
-    let is_complete = worst.is_none() || reports.iter().all(|run| !run.not_run);
-    code(worst.unwrap_or(Verdict::Passed), is_complete, written)
-}
-
-/// Why a run has not tested the user's services, although their health checks have passed.
-pub const ONLY_CHECKS: &str =
-    "a health check can pass while real requests fail: add `--request URL` or `--check COMMAND`";
-
-fn code(verdict: Verdict, complete: bool, written: bool) -> Exit {
-    let verdict = match (verdict, complete) {
-        (Verdict::Passed | Verdict::Skipped, false) => Verdict::Inconclusive,
-        (verdict, _) => verdict,
-    };
-    match (Exit::from(verdict), written) {
-        (Exit::Passed, false) => Exit::MachineProblem,
-        (code, _) => code,
-    }
+pub(crate) fn passed(report: &FullReport) -> bool {
+    matches!(report.verdict, Verdict::Passed | Verdict::Skipped) || report.lacks_only_proof
 }
 
 #[cfg(test)]
 mod tests {
+    use rehearse_scenario::report::{self, Report};
+
     use super::*;
 
     #[test]
@@ -309,15 +289,6 @@ mod tests {
     }
 
     #[test]
-    fn missing_runs_or_reports_are_not_a_success() {
-        assert_eq!(exit_code(&[], true, true), Exit::Inconclusive);
-        assert_eq!(code(Verdict::Passed, true, true), Exit::Passed);
-        assert_eq!(code(Verdict::Passed, false, true), Exit::Inconclusive);
-        assert_eq!(code(Verdict::Passed, true, false), Exit::MachineProblem);
-        assert_eq!(code(Verdict::Failed, false, false), Exit::Failed);
-    }
-
-    #[test]
     fn a_file_with_the_name_of_a_built_in_scenario_is_not_built_in() {
         let script = scenario::built_in_scripts().remove(0);
         let folder = tempfile::tempdir().unwrap();
@@ -325,12 +296,7 @@ mod tests {
             .path()
             .join(format!("{}{}", script.name, scenario::ENDING));
         std::fs::write(&file, &script.text).unwrap();
-        let mut run = ScenarioRun {
-            scenario: script.read(&BTreeMap::new()).unwrap(),
-            argument: script.name,
-            seed: 1,
-            part: RunPurpose::Alone,
-        };
+        let mut run = ScenarioRun::alone(script.read(&BTreeMap::new()).unwrap(), script.name, 1);
         assert!(run.is_built_in());
         run.argument = file.display().to_string();
         assert!(!run.is_built_in());

@@ -13,6 +13,7 @@ use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::timeline::TimelineRecorder;
 use rehearse_plan::lists::{grouped, joined};
+use rehearse_scenario::accept::Criteria;
 use rehearse_scenario::job::JobTestMode;
 use rehearse_scenario::job_test::report::{JobOutcomes, JobTestTable};
 use rehearse_scenario::mutex::lock;
@@ -22,16 +23,25 @@ use rehearse_scenario::runner::{self, PAGE};
 use super::ScenarioRun;
 use crate::failure::Failure;
 use crate::host::Printer;
+use crate::job_test::RunPurpose;
 
 /// Returns the text of a file about all runs.
-type Text = fn(&Reporter, &[FullReport], Option<&JobTestTable<'_>>) -> String;
+type Text = fn(&Reporter, &Results<'_>) -> String;
+
+/// What the files show.
+pub struct Results<'r> {
+    verdict: Verdict,
+    reports: &'r [FullReport],
+    jobs: Option<JobTestTable<'r>>,
+}
 
 /// The files about all runs of a command. The first one shows that the others are ours, so it is removed last.
 pub const FILES: &[(&str, Text)] = &[
-    ("results.json", |_, reports, _| report::to_json(reports)),
+    ("results.json", |_, all| report::to_json(all.reports)),
     ("junit.xml", Reporter::junit),
-    ("summary.md", |_, reports, jobs| {
-        report::markdown_summary(reports, jobs.map(JobTestTable::markdown).as_deref())
+    ("summary.md", |_, all| {
+        let jobs = all.jobs.as_ref().map(JobTestTable::markdown);
+        report::markdown_summary(all.reports, jobs.as_deref())
     }),
     ("index.html", Reporter::index),
 ];
@@ -77,6 +87,8 @@ pub struct RunsSummary {
     pub reports: Vec<FullReport>,
     /// The summary page, or why the files could not be written.
     pub page: Result<PathBuf, runner::ReportFolderError>,
+    /// The result of the command.
+    pub verdict: Verdict,
     pub exit: Exit,
     /// The exit code for a worker of a fleet. It succeeds even if runs failed: Nomad must not repeat them on another
     /// node.
@@ -84,33 +96,6 @@ pub struct RunsSummary {
     pub is_verbose: bool,
     pub jobs: JobOutcomes,
     weak_boot: Option<&'static str>,
-}
-
-impl RunsSummary {
-    pub fn has(&self, kind: RunFindingKind) -> bool {
-        self.reports
-            .iter()
-            .any(|report| report.all(kind).next().is_some())
-    }
-
-    /// Returns why these runs did not test everything on real Nomad.
-    pub fn weaknesses(&self) -> Vec<String> {
-        let mut weaknesses = Vec::from_iter(self.weak_boot.map(str::to_owned));
-        if self.reports.iter().any(|report| report.engine.simulated) {
-            weaknesses.push("the agents were simulated".to_owned());
-        }
-        if self.has(RunFindingKind::Assumed) {
-            weaknesses.push(crate::deploy::ASSUMED.to_owned());
-        }
-        let skipped = self
-            .reports
-            .iter()
-            .filter(|report| report.verdict == Verdict::Skipped);
-        for name in BTreeSet::from_iter(skipped.map(|report| &report.scenario)) {
-            weaknesses.push(format!("`{name}` was skipped"));
-        }
-        weaknesses
-    }
 }
 
 /// After the files were written, wait at least this many times as long before the next update: with hundreds of runs
@@ -151,6 +136,17 @@ impl Reporter {
         };
         reporter.update_files();
         reporter
+    }
+
+    /// Sets what the user has accepted, and what they demand.
+    #[must_use]
+    pub fn judging_by(self, criteria: Criteria) -> Self {
+        self.outcomes().criteria = criteria;
+        self
+    }
+
+    pub(crate) fn criteria(&self) -> Criteria {
+        self.outcomes().criteria.clone()
     }
 
     /// Returns the secrets that the user has given to the command.
@@ -248,7 +244,7 @@ impl Reporter {
         }
         let start = Instant::now();
         let (reports, jobs) = self.results(None);
-        if let Err(error) = self.write(&reports, &jobs) {
+        if let Err(error) = self.write(jobs.verdict(&reports), &reports, &jobs) {
             let problem = rehearse_nomad::causes::with_causes(&error);
             self.message(&format!("warning: {problem}"));
         }
@@ -277,6 +273,8 @@ impl Reporter {
                             .findings
                             .push(RunFindingKind::Jobs.listing(run.part.aims()));
                         jobs.record(&report);
+                    } else if run.part != RunPurpose::Alone {
+                        jobs.record_missing_run();
                     }
                     report
                 }
@@ -298,19 +296,33 @@ impl Reporter {
         if !left.is_empty() && jobs.mode != JobTestMode::JobTest {
             self.message(&format!("not run: {}", counted(left)));
         }
+        let mut verdict = jobs.verdict(&reports);
+        if !left.is_empty() && jobs.mode != JobTestMode::JobTest {
+            verdict = Verdict::combine([verdict, Verdict::Inconclusive]);
+        }
+
+        let findings = reports.iter().flat_map(|report| &report.findings);
+        if reports.iter().all(|report| !report.not_run)
+            && let Some(note) = jobs
+                .criteria
+                .note_on_unused(findings.chain(jobs.findings()))
+        {
+            self.message(&note);
+        }
+
         let page = self
-            .write(&reports, &jobs)
+            .write(verdict, &reports, &jobs)
             .map(|()| self.folder.join("index.html"));
         let each_written = reports
             .iter()
             .all(|report| report.not_run || report.evidence.is_some());
         let is_written = each_written && page.is_ok();
-        let exit = if jobs.mode == JobTestMode::JobTest {
-            super::exit_code_of_jobs(&jobs, &reports, is_written)
-        } else {
-            super::exit_code(&reports, left.is_empty(), is_written)
+        let exit = match verdict {
+            Verdict::Passed if !is_written => Exit::MachineProblem,
+            verdict => verdict.into(),
         };
         RunsSummary {
+            verdict,
             exit,
             jobs,
             worker_exit: if left.is_empty() && each_written {
@@ -327,33 +339,34 @@ impl Reporter {
 
     fn write(
         &self,
+        verdict: Verdict,
         reports: &[FullReport],
         jobs: &JobOutcomes,
     ) -> Result<(), runner::ReportFolderError> {
-        let table = JobTestTable::new(jobs, reports);
+        let results = Results {
+            verdict,
+            reports,
+            jobs: JobTestTable::new(jobs, reports),
+        };
         for (name, text) in FILES {
-            runner::write_whole(
-                &self.folder.join(name),
-                &text(self, reports, table.as_ref()),
-            )?;
+            runner::write_whole(&self.folder.join(name), &text(self, &results))?;
         }
         Ok(())
     }
 
-    fn junit(&self, reports: &[FullReport], jobs: Option<&JobTestTable<'_>>) -> String {
-        match jobs {
+    fn junit(&self, all: &Results<'_>) -> String {
+        match &all.jobs {
             Some(table) if self.mode() == JobTestMode::JobTest => table.junit(),
-            _ => report::junit_suite(reports),
+            _ => report::junit_suite(all.reports),
         }
     }
 
     /// Returns the summary page.
-    fn index(&self, reports: &[FullReport], jobs: Option<&JobTestTable<'_>>) -> String {
-        let runs: Vec<_> = reports
-            .iter()
-            .map(|report| (report, self.page_of(report)))
-            .collect();
-        report::index_page(&runs, jobs.map(|table| table.render(&runs)).as_ref())
+    fn index(&self, all: &Results<'_>) -> String {
+        let reports = all.reports.iter();
+        let runs = Vec::from_iter(reports.map(|report| (report, self.page_of(report))));
+        let jobs = all.jobs.as_ref().map(|table| table.render(&runs));
+        report::index_page(&runs, jobs.as_ref(), all.verdict)
     }
 
     /// Returns the link from the summary page to the page of a run, if that is below the same folder.

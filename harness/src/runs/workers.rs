@@ -247,6 +247,8 @@ async fn skip(
         seed: run.seed,
         folder: Some(options.folder_for(run, &History::default())?),
         secrets: options.reporter.secrets().clone(),
+        criteria: options.reporter.criteria(),
+        is_named: run.is_named(),
         ..RunRequest::default()
     };
     let report = runner::skip(&run.scenario, None, request, why).await;
@@ -455,6 +457,8 @@ async fn complete(
     Ok(RunRequest {
         seed: run.seed,
         folder: Some(options.folder_for(run, history)?),
+        criteria: options.reporter.criteria(),
+        is_named: run.is_named(),
         keep_failed: options.keep_failed,
         interrupt: options.interrupt.clone(),
         listener: printer.listener(&run.scenario.name, cluster),
@@ -596,12 +600,7 @@ mod tests {
 
     #[test]
     fn a_worker_prefers_runs_that_fit_its_cluster() {
-        let run = |name: &str| ScenarioRun {
-            part: RunPurpose::Alone,
-            scenario: Scenario::new(name, ""),
-            argument: name.to_owned(),
-            seed: 1,
-        };
+        let run = |name: &str| ScenarioRun::alone(Scenario::new(name, ""), name.to_owned(), 1);
         let mut schedule = RunQueue::new(["a", "b", "c"].map(run).to_vec(), None);
         let mut taken = || Some(schedule.next_run(|run| run.argument == "b")?.0);
         assert_eq!(taken(), Some(1));

@@ -35,7 +35,7 @@ scenario "load-stopped-instance" {
     lasting = "2s"
   }
   stop {}
-  measure "requests_lost_to_stops" {
+  measure "requests_lost" {
     at_least = 1
   }
 }

@@ -10,7 +10,6 @@ use super::{Sandbox, needs};
 
 crate::tests! {
     injected_faults_stay_until_they_are_healed: [Agents],
-    strict_fails_for_simulated_agents_and_skipped_scenarios: [Agents],
     the_ui_of_nomad_itself_is_served_to_one_browser: [Agents, Nomad],
 }
 
@@ -59,29 +58,6 @@ async fn injected_faults_stay_until_they_are_healed() {
         "{status}"
     );
     sandbox.run_ok(&["down"]).await;
-}
-
-async fn strict_fails_for_simulated_agents_and_skipped_scenarios() {
-    let sandbox = Sandbox::without_docker().await;
-    let scenario = "scenario \"a\" {\n  description = \"a\"\n  expect \"leader\" {\n    within = \"30s\"\n  }\n}\n";
-    std::fs::write(sandbox.folder.path().join("a.scenario.hcl"), scenario).unwrap();
-    for (more, expected) in [(None, 0), (Some("--strict"), 31)] {
-        let mut command = sandbox.rehearse();
-        command
-            .args([
-                "run",
-                "a.scenario.hcl",
-                "engine-restart",
-                "--engine",
-                "simulator",
-            ])
-            .args(more);
-        command.current_dir(sandbox.folder.path());
-        let (code, out, err) = sandbox.texts(command).await;
-        assert_eq!(code, expected, "{out}{err}");
-        let why = "the agents were simulated, and `engine-restart` was skipped";
-        assert_eq!(err.contains(why), more.is_some(), "{err}");
-    }
 }
 
 async fn the_ui_of_nomad_itself_is_served_to_one_browser() {

@@ -358,7 +358,7 @@ async fn an_interrupted_run_heals_its_faults_and_gives_exit_code_31() {
     assert_eq!(results[1]["verdict"], "skipped");
     assert_eq!(results[1]["not_run"], true);
     let junit = std::fs::read_to_string(reports.join("junit.xml")).unwrap();
-    let counts = r#"tests="2" failures="0" errors="1" skipped="1""#;
+    let counts = r#"tests="2" failures="0" errors="2" skipped="0""#;
     assert!(junit.contains(counts), "{junit}");
     let page = std::fs::read_to_string(reports.join("index.html")).unwrap();
     assert!(page.contains("1 inconclusive, 1 not run"), "{page}");

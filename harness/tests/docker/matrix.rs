@@ -57,12 +57,16 @@ async fn only_a_cell_that_ran_whole_and_as_named_passes() {
 cells "good" {}
 cells "bad" { options = ["--var=least=1000000"] }
 cells "skips" { scenarios = ["mine", "vault-away"] }
+cells "accepts" {
+  scenarios = ["mine", "vault-away"]
+  accept    = ["vault-away:skipped"]
+}
 cells "broken" { options = ["--job=none.hcl"] }
 "#;
     write_matrix(&sandbox, arch, SCENARIO, cells);
     let out = matrix(&sandbox, "run -- --servers=1 --clients=1", 30).await;
     let answer = format!(
-        "failed: `bad-{arch}`; inconclusive: `skips-{arch}`, `broken-{arch}`; 1 of 4 cells passed (1 SIMULATED)\n"
+        "failed: `bad-{arch}`; inconclusive: `broken-{arch}`; skipped: `skips-{arch}`; 2 of 5 cells passed (2 SIMULATED)\n"
     );
     assert!(
         out.starts_with(&answer) && out.contains("none.hcl`: no such file"),
@@ -72,7 +76,7 @@ cells "broken" { options = ["--job=none.hcl"] }
     let reports = sandbox.folder.path().join("target/rehearsals");
     let junit = fs::read_to_string(reports.join("junit.xml")).unwrap();
     assert!(
-        junit.contains(r#"tests="5" failures="1" errors="2""#),
+        junit.contains(r#"tests="7" failures="1" errors="2" skipped="1""#),
         "{junit}"
     );
 
@@ -83,12 +87,12 @@ cells "broken" { options = ["--job=none.hcl"] }
     .unwrap();
     for (cells, code, text) in [
         (
-            "allow_skips = true\ncells \"skips\" { scenarios = [\"mine\", \"vault-away\"] }",
+            "cells \"accepts\" { scenarios = [\"mine\", \"vault-away\"] }",
             0,
             "1 of 1 cells passed",
         ),
-        ("cells \"good\" {}", 30, "its report is missing"),
-        ("cells \"skips\" {}", 30, "that of other scenarios"),
+        ("cells \"good\" {}", 31, "its report is missing"),
+        ("cells \"skips\" {}", 31, "that of other scenarios"),
         (
             "versions = [\"1.11.3\"]\ncells \"real\" { engine = \"binary\" }",
             31,
@@ -101,13 +105,13 @@ cells "broken" { options = ["--job=none.hcl"] }
     }
 
     // A CI job has uploaded its results, but not the folders of its runs.
-    for entry in fs::read_dir(reports.join(format!("skips-{arch}"))).unwrap() {
+    for entry in fs::read_dir(reports.join(format!("accepts-{arch}"))).unwrap() {
         let path = entry.unwrap().path();
         if path.is_dir() {
             fs::remove_dir_all(path).unwrap();
         }
     }
-    let cells = "allow_skips = true\ncells \"skips\" { scenarios = [\"mine\", \"vault-away\"] }";
+    let cells = "cells \"accepts\" { scenarios = [\"mine\", \"vault-away\"] }";
     write_matrix(&sandbox, arch, SCENARIO, cells);
     let out = matrix(&sandbox, "merge", 31).await;
     assert!(out.contains("its report is incomplete"), "{out}");

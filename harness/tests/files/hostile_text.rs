@@ -135,7 +135,10 @@ fn reports_escape_hostile_text() {
     assert_harmless_markdown("summary.md", &report::markdown_summary(&reports, None));
     assert_harmless_markup("report.html", &report::run_page(&reports[0], &timeline));
     let runs = [(&reports[0], Some(HOSTILE.to_owned()))];
-    assert_harmless_markup("index.html", &report::index_page(&runs, None));
+    assert_harmless_markup(
+        "index.html",
+        &report::index_page(&runs, None, report::Verdict::Failed),
+    );
     let xml = report::junit_suite(&reports);
     assert_harmless_markup("junit.xml", &xml);
     let document = roxmltree::Document::parse(&xml).unwrap();

@@ -104,7 +104,7 @@ async fn scenarios_that_need_more_than_processes_are_skipped_with_a_reason() {
     let run = "run acl-default-deny leader-isolated engine-restart --time-scale 5";
     let run: Vec<&str> = run.split(' ').collect();
     let (code, out, err) = sandbox.run(&run).await;
-    assert_eq!(code, 0, "{out}{err}");
+    assert_eq!(code, 31, "{out}{err}");
     assert!(out.contains("there is no engine to restart"), "{out}{err}");
     match ProcessRuntime::new(&sandbox.environment())
         .lacks_namespaces()

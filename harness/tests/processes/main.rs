@@ -15,6 +15,7 @@ mod proxy;
 mod shrink;
 mod task_api;
 mod twin;
+mod verdicts;
 
 use std::path::PathBuf;
 use std::process::{Output, Stdio};
@@ -50,6 +51,7 @@ fn main() {
             shrink::tests(),
             task_api::tests(),
             twin::tests(),
+            verdicts::tests(),
         ],
     )
 }

@@ -5,6 +5,7 @@ use regex::{Captures, regex};
 /// `{}` stands for the option's value, and `{name}` for its part before `:` or `=`.
 #[rustfmt::skip]
 const METHODS: &[(&str, &str)] = &[
+    ("accept", r#".accept("{}")"#),
     ("acl-policy", "Job::acl_policy"),
     ("aim", "Rehearsal::aim"),
     ("allow-commands", "Rehearsal::allow_commands"),

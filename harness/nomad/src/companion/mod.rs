@@ -18,7 +18,7 @@ use crate::client::{Api, ApiError, Exchange, Token, segment};
 use crate::spec::{AgentName, AgentPlan, Role};
 
 /// A program that runs beside Nomad.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, serde::Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Product {
     /// One agent on each machine of Nomad.

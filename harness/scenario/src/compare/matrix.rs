@@ -32,7 +32,7 @@ type Row<'r> = (String, Vec<Option<&'r FullReport>>);
 
 impl CellReport {
     fn verdict(&self) -> Verdict {
-        Verdict::combine(self.runs.iter().map(|run| run.verdict))
+        Verdict::combine(self.runs.iter().filter_map(FullReport::counts_as))
     }
 
     /// Returns whether its agents were real, and whether they were emulated.
@@ -55,22 +55,14 @@ impl CellReport {
 }
 
 fn result(run: Option<&FullReport>) -> &'static str {
-    match run {
-        None => "-",
-        Some(run) if run.not_run => "not run",
-        Some(run) => run.verdict.word(),
-    }
+    run.map_or("-", FullReport::word)
 }
 
 impl MatrixReport {
     /// `sides` are the cells that have run.
     pub fn new(cells: Vec<CellReport>, sides: &[ComparisonSide]) -> Self {
         Self {
-            verdict: cells
-                .iter()
-                .map(CellReport::verdict)
-                .max()
-                .unwrap_or(Verdict::Inconclusive),
+            verdict: Verdict::combine(cells.iter().map(CellReport::verdict)),
             comparison: (sides.len() > 1)
                 .then(|| ComparisonOutcome::of(sides, &Tolerances::default(), None)),
             cells,
@@ -168,7 +160,8 @@ impl MatrixReport {
             for run in &cell.runs {
                 let (name, reason) = (&cell.name, run.reason.as_deref().unwrap_or_default());
                 let problem = match run.verdict {
-                    Verdict::Passed | Verdict::Skipped => continue,
+                    Verdict::Passed => continue,
+                    _ if run.is_left_out() => continue,
                     _ if run.not_run => format!("`{name}`: {reason}"),
                     _ => format!("`{name}`, {}: {reason}", run.title()),
                 };
@@ -183,7 +176,11 @@ impl MatrixReport {
     fn remarks(&self) -> Vec<String> {
         let mut remarks = Vec::new();
         for kinds in [
-            &[RunFindingKind::Doubt, RunFindingKind::Warning][..],
+            &[
+                RunFindingKind::Accepted,
+                RunFindingKind::Doubt,
+                RunFindingKind::Warning,
+            ][..],
             &[
                 RunFindingKind::Tested,
                 RunFindingKind::NoRequests,

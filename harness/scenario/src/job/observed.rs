@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use crate::accept::ConcernKind;
 use crate::failure_kind::StepFailureKind;
 use crate::job::adapt::JobCoverage;
 use crate::job::stage::JobStages;
@@ -45,6 +46,8 @@ pub(crate) enum JobSymptom {
     Error(String),
     /// What has happened to a group.
     Incident(String, RequestFailureCause),
+    /// More requests have failed than the scenario allows, for no known reason.
+    Requests(ConcernKind),
     /// The instances of a group do not become healthy.
     Unready(String, StepFailureKind),
     Unplaced,
@@ -59,7 +62,7 @@ pub(crate) enum JobSymptom {
     Check,
     /// A step has waited for it in vain.
     Wait,
-    /// Its requests or its rollout have broken a promise, for no known reason.
+    /// Its rollout has broken a promise, for no known reason.
     Workload,
 }
 

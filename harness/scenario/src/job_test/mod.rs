@@ -38,6 +38,12 @@ pub fn replace_sample_service(
     .put_into(scenario)
 }
 
+/// Returns whether other jobs can take the place of a scenario's sample service.
+pub fn takes_jobs(scenario: &Scenario) -> bool {
+    all_steps(&scenario.steps).any(|step| replacement::submits(step, SAMPLE_JOB))
+        && replacement::first_step_for_sample_job(&scenario.steps).is_none()
+}
+
 impl ScenarioJobs {
     /// Returns the scenario with these jobs in place of its sample service.
     ///

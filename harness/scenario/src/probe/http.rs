@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use http_body_util::BodyExt as _;
 use hyper_util::rt::TokioIo;
+use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::relay::Relay;
 use serde::{Deserialize, Serialize};
@@ -187,7 +188,7 @@ async fn exchange(
     request: &HttpCheck,
     address: &str,
 ) -> Result<(u16, String), GetError> {
-    let broken = |error: hyper::Error| GetError::Broken(error.to_string());
+    let broken = |error: hyper::Error| GetError::Broken(with_causes(&error));
     let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream))
         .await
         .map_err(broken)?;

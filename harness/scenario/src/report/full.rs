@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::scheduler::SchedulerReport;
 use super::{Report, StepReport, Verdict, notes};
+use crate::accept::{self, Acceptance, ConcernKind, Criteria};
 use crate::job::observed::ObservedJob;
 use crate::report::inventory::InventoryDetails;
 
@@ -27,6 +28,9 @@ pub struct FullReport {
     /// Where [`Self::failed_step`] is written, if the scenario is a file of the user.
     #[serde(skip)]
     pub failed_step_location: Option<FileLocation>,
+    /// Whether it would have passed, but for a stand-in or an assumption. Its jobs go on to their next runs.
+    #[serde(skip)]
+    pub lacks_only_proof: bool,
     #[serde(skip_serializing_if = "SchedulerReport::is_empty")]
     pub(crate) scheduler: SchedulerReport,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -61,6 +65,7 @@ impl From<Stored> for FullReport {
             findings,
             observed: BTreeMap::new(),
             failed_step_location: None,
+            lacks_only_proof: false,
             scheduler,
             inventory,
             evaluations: Vec::new(),
@@ -140,6 +145,63 @@ impl FullReport {
         self.all(RunFindingKind::LeftOut).next().is_some()
     }
 
+    /// Returns how it counts for the result of its command; `None` if it is left out.
+    pub fn counts_as(&self) -> Option<Verdict> {
+        if !self.is_left_out() {
+            return Some(self.verdict);
+        }
+        // The user has named it, and is content.
+        self.all(RunFindingKind::Accepted)
+            .filter_map(Acceptance::of)
+            .any(|entry| entry.kind == ConcernKind::Skipped)
+            .then_some(Verdict::Passed)
+    }
+
+    /// Returns the word for its result.
+    pub(crate) fn word(&self) -> &'static str {
+        if self.not_run {
+            "not run"
+        } else if self.is_left_out() {
+            "left out"
+        } else {
+            self.verdict.word()
+        }
+    }
+
+    /// Completes its verdict with what the user has asked for. `is_named` is whether they have named its scenario.
+    pub fn judge_by(&mut self, criteria: &Criteria, is_named: bool) {
+        if self.verdict == Verdict::Skipped {
+            return self.judge_skip(criteria, is_named);
+        }
+
+        criteria.apply(&mut self.findings);
+        let doubt = self
+            .findings
+            .iter()
+            .find(|found| accept::withholds_pass(found));
+        if let (Verdict::Passed, Some(doubt)) = (self.report.verdict, doubt) {
+            self.report.reason = Some(doubt.text.clone());
+            self.report.verdict = Verdict::Inconclusive;
+            self.lacks_only_proof = true;
+        }
+    }
+
+    fn judge_skip(&mut self, criteria: &Criteria, is_named: bool) {
+        // Nothing ran, so nothing ran as a stand-in.
+        self.findings.retain(|found| !accept::withholds_pass(found));
+
+        let entry = ConcernKind::Skipped.of(&self.scenario);
+        if is_named {
+            let mut finding = entry.with(RunFindingKind::Note.with("it did not run"));
+            if !criteria.accept(&mut finding) {
+                return self.findings.push(accept::how_to_accept([&entry]));
+            }
+            self.findings.push(finding);
+        }
+        let text = format!("`{}` does not count for the result", self.scenario);
+        self.findings.push(RunFindingKind::LeftOut.with(text));
+    }
+
     /// Returns the user's jobs that the run is about.
     pub fn jobs(&self) -> Vec<&str> {
         self.all(RunFindingKind::Jobs)
@@ -171,12 +233,19 @@ impl FullReport {
             .any(|found| found.is_about(job))
     }
 
-    /// Returns whether one of its jobs has passed.
+    /// Returns whether one of its jobs has got through all steps.
     pub fn has_passed(&self, job: &str) -> bool {
-        self.verdict == Verdict::Passed
-            || self
-                .all(RunFindingKind::PassedJobs)
-                .any(|passed| passed.is_about(job))
+        let is_listed = self
+            .all(RunFindingKind::PassedJobs)
+            .any(|passed| passed.is_about(job));
+        let has_all_passed = self.verdict == Verdict::Passed || self.lacks_only_proof;
+        (has_all_passed || is_listed) && !self.has_abandoned(job)
+    }
+
+    /// Returns whether a job has stopped at a failure that the user has accepted.
+    pub(crate) fn has_abandoned(&self, job: &str) -> bool {
+        self.all(RunFindingKind::Abandoned)
+            .any(|found| found.is_about(job))
     }
 
     /// Returns whether a cause of its failure is about a job.
@@ -188,7 +257,7 @@ impl FullReport {
     /// If some jobs have failed, names the others. They must have got through all steps.
     pub(crate) fn add_passed_jobs(&mut self) {
         let mut jobs = Vec::from_iter(self.jobs().into_iter().map(str::to_owned));
-        jobs.retain(|job| self.cause_in(job).is_none());
+        jobs.retain(|job| self.cause_in(job).is_none() && !self.has_abandoned(job));
         if !jobs.is_empty() && self.blames_job() {
             self.findings
                 .push(RunFindingKind::PassedJobs.listing(&jobs));

@@ -14,7 +14,8 @@ pub(crate) struct JunitCase<'r> {
     pub(crate) class: &'r str,
     pub(crate) name: String,
     pub(crate) took_ms: f64,
-    pub(crate) verdict: Verdict,
+    /// `None` if it does not count for the result.
+    pub(crate) verdict: Option<Verdict>,
     pub(crate) reason: String,
     pub(crate) output: Vec<String>,
 }
@@ -62,29 +63,44 @@ fn case<'r>(report: &'r FullReport, name: &str, number: usize) -> JunitCase<'r> 
             number => format!("{name} #{number}"),
         },
         took_ms: report.took_ms,
-        verdict: report.verdict,
+        verdict: (!report.is_left_out()).then_some(report.verdict),
         reason: report.reason.clone().unwrap_or_default(),
         output: to_notes(findings.filter(|finding| !MINOR.contains(&finding.kind))),
     }
 }
 
 pub(crate) fn suite(cases: &[JunitCase<'_>]) -> String {
-    let count = |verdict| cases.iter().filter(|case| case.verdict == verdict).count();
+    let count = |element| {
+        cases
+            .iter()
+            .filter(|case| case.element() == Some(element))
+            .count()
+    };
     let seconds: f64 = cases.iter().map(|case| case.took_ms / 1000.0).sum();
     let mut xml = String::from("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n");
     xml.push_str(&format!(
         "<testsuite name=\"rehearse\" tests=\"{}\" failures=\"{}\" errors=\"{}\" skipped=\"{}\" \
          time=\"{seconds:.3}\">\n",
         cases.len(),
-        count(Verdict::Failed),
-        count(Verdict::Inconclusive),
-        count(Verdict::Skipped),
+        count("failure"),
+        count("error"),
+        count("skipped"),
     ));
     xml.extend(cases.iter().map(JunitCase::to_xml));
     xml + "</testsuite>\n"
 }
 
 impl JunitCase<'_> {
+    /// Returns the element that says why it has not passed. Build servers show `skipped` as green.
+    fn element(&self) -> Option<&'static str> {
+        match self.verdict {
+            Some(Verdict::Passed) => None,
+            Some(Verdict::Failed) => Some("failure"),
+            Some(Verdict::Inconclusive | Verdict::Skipped) => Some("error"),
+            None => Some("skipped"),
+        }
+    }
+
     fn to_xml(&self) -> String {
         let head = format!(
             "  <testcase classname=\"{}\" name=\"{}\" time=\"{:.3}\">",
@@ -93,11 +109,10 @@ impl JunitCase<'_> {
             self.took_ms / 1000.0
         );
         let reason = escape(&self.reason);
-        let body = match self.verdict {
-            Verdict::Passed => String::new(),
-            Verdict::Failed => format!("<failure message=\"{reason}\">{reason}</failure>"),
-            Verdict::Inconclusive => format!("<error message=\"{reason}\">{reason}</error>"),
-            Verdict::Skipped => format!("<skipped message=\"{reason}\"/>"),
+        let body = match self.element() {
+            None => String::new(),
+            Some(element) if self.verdict.is_none() => format!("<{element} message=\"{reason}\"/>"),
+            Some(element) => format!("<{element} message=\"{reason}\">{reason}</{element}>"),
         };
         let output = if self.output.is_empty() {
             String::new()

@@ -25,8 +25,8 @@ pub fn markdown_summary(reports: &[FullReport], job_table: Option<&str>) -> Stri
         text.push_str(&format!(
             "| {} | {} {} | {} | {} | {:.1} s | {} |\n",
             plain(&report.title()),
-            mark(report.verdict),
-            report.verdict,
+            mark(report),
+            report.word(),
             plain(&report.engine_label),
             plain(&report.arch_label()),
             report.took_ms / 1000.0,
@@ -54,7 +54,7 @@ fn details(report: &FullReport) -> String {
         let place = failed_step(report);
         text.push_str(&format!(
             "**{}**{place}: {}\n\n",
-            report.verdict,
+            report.word(),
             plain(reason)
         ));
         if let Some(again) = &report.again {
@@ -100,11 +100,11 @@ pub(crate) fn table_row(cells: &[impl AsRef<str>]) -> String {
     format!("| {} |\n", cells.join(" | "))
 }
 
-fn mark(verdict: Verdict) -> &'static str {
-    match verdict {
+fn mark(report: &FullReport) -> &'static str {
+    match report.verdict {
+        _ if report.is_left_out() => "⏭️",
         Verdict::Passed => "✅",
-        Verdict::Skipped => "⏭️",
-        Verdict::Inconclusive => "❔",
+        Verdict::Skipped | Verdict::Inconclusive => "❔",
         Verdict::Failed => "❌",
     }
 }

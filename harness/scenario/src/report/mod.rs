@@ -53,36 +53,23 @@ pub use verdict::Verdict;
 /// meaning.
 pub const SCHEMA: u32 = 1;
 
-/// Returns the result of all runs of a command.
-#[must_use]
-pub fn combined_verdict<'r>(reports: impl IntoIterator<Item = &'r FullReport>) -> Verdict {
-    let counted = reports.into_iter().filter(|report| !report.is_left_out());
-    Verdict::combine(counted.map(|report| report.verdict))
-}
-
 /// Returns how many runs had each result, e.g. `7 passed, 1 failed, 2 not run`.
 fn verdict_counts<'r>(reports: impl Iterator<Item = &'r FullReport> + Clone) -> String {
-    let verdicts = [
-        Verdict::Passed,
-        Verdict::Failed,
-        Verdict::Inconclusive,
-        Verdict::Skipped,
-    ];
-    let mut words = Vec::new();
-    for verdict in verdicts {
-        let count = reports
-            .clone()
-            .filter(|report| !report.not_run && report.verdict == verdict)
-            .count();
+    let mut counts = Vec::new();
+    for word in [
+        "passed",
+        "failed",
+        "inconclusive",
+        "skipped",
+        "left out",
+        "not run",
+    ] {
+        let count = reports.clone().filter(|run| run.word() == word).count();
         if count > 0 {
-            words.push(format!("{count} {}", verdict.word()));
+            counts.push(format!("{count} {word}"));
         }
     }
-    let not_run = reports.filter(|report| report.not_run).count();
-    if not_run > 0 {
-        words.push(format!("{not_run} not run"));
-    }
-    words.join(", ")
+    counts.join(", ")
 }
 
 /// The result of a step.

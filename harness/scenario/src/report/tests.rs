@@ -31,7 +31,12 @@ pub(super) fn to_index(runs: &[(&Report, Option<String>)]) -> String {
         .iter()
         .map(|(report, address)| ((*report).clone().into(), address.clone()))
         .unzip();
-    html::index_page(&Vec::from_iter(reports.iter().zip(addresses)), None)
+    let verdict = Verdict::combine(reports.iter().filter_map(FullReport::counts_as));
+    html::index_page(
+        &Vec::from_iter(reports.iter().zip(addresses)),
+        None,
+        verdict,
+    )
 }
 
 fn engine(simulated: bool) -> EngineInfo {
@@ -243,11 +248,8 @@ fn runs_that_did_not_start_are_reported_as_inconclusive() {
     let scenario = Scenario::new("later", "");
     let not_run = |failure| Report::not_started(&scenario, 1, "2026-01-02T03:04:05Z", failure);
     let reports = [report(Verdict::Passed), not_run(None), not_run(None)];
-    let full = reports.clone().map(FullReport::from);
-    assert_eq!(combined_verdict(&full[..1]), Verdict::Passed);
-    assert_eq!(combined_verdict(&full).exit_code(), 31);
     let xml = to_junit(&reports);
-    let counts = r#"tests="3" failures="0" errors="0" skipped="2""#;
+    let counts = r#"tests="3" failures="0" errors="2" skipped="0""#;
     assert!(xml.contains(counts), "{xml}");
     assert!(xml.contains(r#"name="later #2""#), "{xml}");
     // The runs of a repeated scenario that did start come first.

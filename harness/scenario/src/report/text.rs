@@ -1,5 +1,7 @@
 //! Reports for a terminal: one line for each event, and a summary.
 
+use std::collections::BTreeSet;
+
 use rehearse_nomad::escape;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::measure::Measure;
@@ -9,7 +11,8 @@ use rehearse_nomad::target::{AgentInfo, EngineInfo};
 use rehearse_nomad::timeline::{TimelineEvent, TimelineEventKind};
 
 use super::full::of_kind;
-use super::{FullReport, Verdict, distinct, outages, verdict_counts};
+use super::{FullReport, Verdict, assumptions, distinct, outages, verdict_counts};
+use crate::accept::Acceptance;
 
 /// Returns the line for an event during a run; `None` if the event is only written to the run's folder. Each
 /// line contains the engine. If some of the `agents` are emulated, it also contains the architecture of the
@@ -75,7 +78,7 @@ pub fn terminal_summary(reports: &[FullReport], with_changes: bool) -> String {
     let is_many = reports.len() > MAX_LISTED_RUNS;
     for report in reports {
         // Runs that did not start are only counted in the last line.
-        if report.not_run || is_many && report.verdict <= Verdict::Skipped {
+        if report.not_run || is_many && report.verdict == Verdict::Passed {
             continue;
         }
         let tested = report
@@ -83,7 +86,7 @@ pub fn terminal_summary(reports: &[FullReport], with_changes: bool) -> String {
             .map_or(String::new(), |text| format!("  {text}"));
         lines.push(format!(
             "{:<12} {:<18} {:>6.1}s  {}  seed {}{tested}",
-            report.verdict,
+            report.word(),
             report.scenario,
             report.took_ms / 1000.0,
             report.engine_label,
@@ -92,11 +95,14 @@ pub fn terminal_summary(reports: &[FullReport], with_changes: bool) -> String {
         if report.verdict != Verdict::Passed {
             lines.push(failure_line(report));
         }
+        if is_many && report.is_left_out() {
+            continue;
+        }
         lines.extend(details_of_cause(&report.findings));
         for measure in &report.measures {
             lines.push(format!("    {}", measure_line(measure)));
         }
-        for warning in report.notes_of(&[RunFindingKind::Doubt, RunFindingKind::Warning]) {
+        for warning in remarks(report) {
             let warning = Vec::from_iter(warning.lines().map(str::trim)).join("; ");
             if !lines.contains(&warning) {
                 lines.push(warning);
@@ -122,25 +128,41 @@ pub fn terminal_summary(reports: &[FullReport], with_changes: bool) -> String {
             lines.push(format!("    rerun: {again}"));
         }
     }
-    let assumptions = distinct(RunFindingKind::Assumed, reports);
-    if with_changes
-        || assumptions.len() <= MAX_NOTES
-        || assumptions
-            .iter()
-            .any(|found| super::assumptions::topic(found).is_none())
-    {
-        lines.extend(assumptions.iter().map(ToString::to_string));
-    } else {
-        lines.extend(super::assumptions::lines(&assumptions));
-    }
-    if with_changes {
-        lines.extend(super::assumptions::answers(&assumptions));
-    }
+    lines.extend(assumption_lines(reports, with_changes));
     lines.extend(super::scheduler::lines(reports));
     lines.extend(outages::lines(reports));
     lines.extend(time_spent(reports));
     lines.push(total_line(reports));
     escape::joined(&lines)
+}
+
+fn assumption_lines(reports: &[FullReport], is_verbose: bool) -> Vec<String> {
+    let all = distinct(RunFindingKind::Assumed, reports);
+    let have_topics = all.iter().all(|found| assumptions::topic(found).is_some());
+    if !is_verbose && all.len() > MAX_NOTES && have_topics {
+        return assumptions::lines(&all);
+    }
+
+    let mut lines = Vec::from_iter(all.iter().map(ToString::to_string));
+    if is_verbose {
+        lines.extend(assumptions::answers(&all));
+    }
+    lines
+}
+
+/// The findings that the user should read beside the reason of a result.
+pub(crate) const REMARKS: [RunFindingKind; 5] = [
+    RunFindingKind::Accepted,
+    RunFindingKind::Abandoned,
+    RunFindingKind::Unproven,
+    RunFindingKind::Doubt,
+    RunFindingKind::Warning,
+];
+
+fn remarks(report: &FullReport) -> impl Iterator<Item = String> {
+    let all = report.findings.iter();
+    all.filter(|found| REMARKS.contains(&found.kind) && Some(&found.text) != report.reason.as_ref())
+        .map(ToString::to_string)
 }
 
 /// Returns what stands below the reason of a failure: the marked lines of the file, facts, output, other reasons, and
@@ -253,7 +275,7 @@ pub(super) fn failed_step(report: &FullReport) -> String {
 fn failure_line(report: &FullReport) -> String {
     let reason = report.reason.as_deref().unwrap_or("no reason given");
     let place = failed_step(report);
-    format!("{}: `{}`{place}: {reason}", report.verdict, report.scenario)
+    format!("{}: `{}`{place}: {reason}", report.word(), report.scenario)
 }
 
 /// If Nomad took less time than this (in milliseconds), the overhead of this program is not reported.
@@ -273,6 +295,22 @@ fn time_spent(reports: &[FullReport]) -> Option<String> {
     ))
 }
 
+/// Names the entries that have accepted these findings, if there are any.
+pub(crate) fn accepted_entries<'f>(
+    findings: impl IntoIterator<Item = &'f RunFinding>,
+) -> Option<String> {
+    const NAMED_MAX: usize = 3;
+    let entries = BTreeSet::from_iter(findings.into_iter().filter_map(Acceptance::of));
+    let names = match entries.len() {
+        0 => return None,
+        1..=NAMED_MAX => {
+            Vec::from_iter(entries.iter().map(|entry| format!("`{entry}`"))).join(", ")
+        }
+        count => format!("{count} entries"),
+    };
+    Some(format!("accepted: {names}"))
+}
+
 pub(crate) fn total_line(reports: &[FullReport]) -> String {
     let simulated = if reports.iter().any(|report| report.engine.simulated) {
         " (SIMULATED: nothing here ran on Nomad itself)"
@@ -283,5 +321,11 @@ pub(crate) fn total_line(reports: &[FullReport]) -> String {
         0 => String::new(),
         count => format!(", with {}", crate::plural::counted(count, "assumption")),
     };
-    format!("{}{assumed}{simulated}", verdict_counts(reports.iter()))
+    let accepted = accepted_entries(distinct(RunFindingKind::Accepted, reports));
+    let accepted = accepted.map(|entries| format!("; {entries}"));
+    format!(
+        "{}{assumed}{}{simulated}",
+        verdict_counts(reports.iter()),
+        accepted.unwrap_or_default()
+    )
 }

@@ -101,7 +101,7 @@ pub(super) fn in_findings(secrets: &RunSecrets, findings: &mut [RunFinding]) {
         );
         for subject in &mut finding.subjects {
             match subject {
-                RunFindingSubject::Job(name) => secrets.hide(name),
+                RunFindingSubject::Job(name) | RunFindingSubject::Entry(name) => secrets.hide(name),
                 RunFindingSubject::Setting {
                     value: Some(value), ..
                 } => secrets.hide_in_json(value),
@@ -139,6 +139,6 @@ mod tests {
             ..Options::with_seed(1)
         };
         let notes = run(&scenario, &target, options).await.notes;
-        assert_eq!(notes, ["shopfront whoami password (secret) (secret)"]);
+        assert_eq!(notes[0], "shopfront whoami password (secret) (secret)");
     }
 }

@@ -155,6 +155,7 @@ pub async fn skip(
     if let Some(target) = target {
         add_inventory(&mut report, request.inventory, target).await;
     }
+    report.judge_by(&request.criteria, request.is_named);
     finish(report, (&recorder, &[]), request.folder, target).await
 }
 
@@ -210,22 +211,39 @@ async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest)
     report.findings.append(&mut request.findings);
     report.evidence = folder.as_ref().map(|folder| folder.display_path());
     let scenario_jobs = request.scenario_jobs.as_ref();
-    if reporting::begin(scenario_jobs, &request.mistakes, &mut report) {
+    if reporting::begin(
+        scenario_jobs,
+        &request.mistakes,
+        &request.criteria,
+        &mut report,
+    ) {
         reporting::add_lines_of_cause(&mut report.findings, scenario_jobs, request.may_be_secret);
-        return finish(report, (&recorder, &[]), folder, None).await;
+        return finish(request.judged(report), (&recorder, &[]), folder, None).await;
     }
     add_inventory(&mut report, request.inventory.take(), target).await;
     if let Some(reason) = why_skipped(scenario, target, &request).await {
         report.verdict = Verdict::Skipped;
         report.reason = Some(reason);
-        return finish(report, (&recorder, &[]), folder, Some(target)).await;
+        return finish(
+            request.judged(report),
+            (&recorder, &[]),
+            folder,
+            Some(target),
+        )
+        .await;
     }
     report.add_notes(scenario.note_on_size(target));
     let journal = match begin_journal(scenario, target) {
         Ok(journal) => journal,
         Err(error) => {
             report.reason = Some(with_causes(&error));
-            return finish(report, (&recorder, &[]), folder, Some(target)).await;
+            return finish(
+                request.judged(report),
+                (&recorder, &[]),
+                folder,
+                Some(target),
+            )
+            .await;
         }
     };
     let words = format!(
@@ -268,6 +286,7 @@ async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest)
         journal.end(keeps_jobs && !target.is_live());
     }
     observer.stop();
+    let report = request.judged(report);
     finish(report, (&recorder, &allocations), folder, Some(target)).await
 }
 
@@ -320,7 +339,7 @@ async fn judge(
         has_stayed_wrong: context.has_stayed_wrong(),
         load: meter.stop().await,
     };
-    (report.verdict, report.reason) = recording.judge(&mut report.findings);
+    (report.verdict, report.reason) = recording.judge(&request.criteria, &mut report.findings);
     reporting::add_lines_of_cause(&mut report.findings, scenario_jobs, request.may_be_secret);
     if is_complete && context.judges_each_job() && recording.load.stall.is_none() {
         report.add_passed_jobs();

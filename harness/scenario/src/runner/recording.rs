@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::HostProblems;
 use super::result::StepsResult;
+use crate::accept::Criteria;
 use crate::job_test::diagnosis::{self, RunObservations};
 use crate::report::Verdict;
 
@@ -25,7 +26,11 @@ pub struct RunRecording {
 
 impl RunRecording {
     /// Returns the verdict and its reason, and adds what was found.
-    pub fn judge(&self, findings: &mut Vec<RunFinding>) -> (Verdict, Option<String>) {
+    pub fn judge(
+        &self,
+        criteria: &Criteria,
+        findings: &mut Vec<RunFinding>,
+    ) -> (Verdict, Option<String>) {
         let HostProblems { stall, busy, disk } = &self.load;
         let excuse = busy
             .as_ref()
@@ -38,6 +43,10 @@ impl RunRecording {
                 found.finding.text += &format!("; but {obstacle}");
             }
         }
+        let accepted = diagnosis::take_accepted(&self.seen, criteria, &mut diagnoses);
+        let steps = self.steps.clone().despite(self.obstacle.clone());
+        let mut steps = steps.after_accepted(accepted.rest);
+        findings.extend(accepted.findings);
         findings.extend(diagnosis::states(&self.seen, &diagnoses));
         let mut untested = diagnosis::take_untested(&self.seen, &mut diagnoses);
         let judges_each = !self.seen.dropped.is_empty();
@@ -56,7 +65,6 @@ impl RunRecording {
                 found.finding.text += &format!("; but {problem}");
             }
         }
-        let mut steps = self.steps.clone().despite(self.obstacle.clone());
         if let StepsResult::Failed { why, .. } = &mut steps
             && let Some(blocked) = diagnosis::blocked_for_scenario(&self.seen)
         {

@@ -14,9 +14,11 @@ use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::timeline::TimelineListener;
 
 use super::{HostProblems, Options, ReportFolder};
+use crate::accept::Criteria;
 use crate::guard::LiveRunGuard;
 use crate::job::ScenarioJobs;
-use crate::report::notes;
+use crate::job_test::diagnosis::reporting;
+use crate::report::{FullReport, notes};
 use crate::step::inputs::{StepInputs, UserAgentConfig};
 
 /// How to run a scenario. The first fields are those of [`Options`].
@@ -28,6 +30,10 @@ pub struct RunRequest {
     pub interrupt: Interrupt,
     pub listener: Option<TimelineListener>,
     pub until: Option<Duration>,
+    /// What the user has accepted, and what they demand.
+    pub criteria: Criteria,
+    /// Whether the user has named the scenario. Otherwise it is left out if it cannot run.
+    pub is_named: bool,
     /// What is known before the run.
     pub findings: Vec<RunFinding>,
     /// The user's jobs, if the scenario runs them.
@@ -74,6 +80,8 @@ impl From<Options> for RunRequest {
             listener: options.listener,
             until: options.until,
             findings: Vec::from_iter(options.notes.iter().flat_map(|note| notes::read(note))),
+            criteria: Criteria::default(),
+            is_named: true,
             scenario_jobs: None,
             inventory: None,
             mistakes: Vec::new(),
@@ -95,10 +103,20 @@ impl From<Options> for RunRequest {
 }
 
 impl RunRequest {
+    /// Completes the verdict of its run with what the user has asked for.
+    pub(super) fn judged(&self, mut report: FullReport) -> FullReport {
+        if let Some(scenario_jobs) = &self.scenario_jobs {
+            reporting::keep_doubts_of_this_run(scenario_jobs, &mut report.findings);
+        }
+        report.judge_by(&self.criteria, self.is_named);
+        report
+    }
+
     pub(super) fn step_inputs(&self) -> Arc<StepInputs> {
         Arc::new(StepInputs {
             folder_path: self.folder.as_ref().map(|folder| folder.path().to_owned()),
             scenario_jobs: self.scenario_jobs.clone(),
+            criteria: self.criteria.clone(),
             is_cluster_new: self.is_cluster_new,
             command_variables: self.command_variables.clone(),
             replaceable_jobs: self.replaceable_jobs.clone(),

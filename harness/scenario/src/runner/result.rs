@@ -4,7 +4,7 @@ use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use serde::{Deserialize, Serialize};
 
 use crate::failure_kind::StepFailureKind;
-use crate::job_test::diagnosis::Diagnosis;
+use crate::job_test::diagnosis::{AfterAccepted, Diagnosis, OTHERS_UNTESTED};
 use crate::report::Verdict;
 use crate::step::StepError;
 
@@ -94,6 +94,17 @@ impl StepsResult {
         }
     }
 
+    /// Takes into account that jobs have stopped at failures which the user has accepted.
+    pub(super) fn after_accepted(self, rest: AfterAccepted) -> Self {
+        match (self, rest) {
+            (Self::Failed { .. }, AfterAccepted::NothingLeft) => Self::Passed,
+            (Self::Failed { .. }, AfterAccepted::OthersUntested) => Self::Inconclusive {
+                why: OTHERS_UNTESTED.to_owned(),
+            },
+            (result, _) => result,
+        }
+    }
+
     /// Takes the mistakes in the user's jobs into account. The first one that fails a run becomes its cause.
     pub(super) fn with_diagnoses(
         self,
@@ -117,6 +128,7 @@ impl StepsResult {
                     if first.details.is_empty()
                         && first.kind != StepFailureKind::CannotRun
                         && !judges_each
+                        && why != first.finding.text
                     {
                         of_step = Some(RunFindingKind::Problem.with(why));
                     }
@@ -133,7 +145,7 @@ impl StepsResult {
         for failure in failures {
             let is_first = found
                 .iter()
-                .all(|other| other.subjects != failure.finding.subjects);
+                .all(|other| other.jobs().ne(failure.finding.jobs()));
             found.push(failure.finding);
             if judges_each && is_first {
                 found.extend(failure.details);

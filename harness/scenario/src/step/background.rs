@@ -76,6 +76,7 @@ fn context(scene: &StepContext<'_>) -> WorkloadContext {
     context.run = scene.run_word();
     context.ledger = scene.ledger.clone();
     context.losses = scene.losses.clone();
+    context.criteria = scene.inputs.criteria.clone();
     context
 }
 
@@ -87,12 +88,13 @@ async fn add(context: &StepContext<'_>, job: Option<&str>, mut running: RunningW
 
 pub(super) async fn stop(context: &StepContext<'_>) -> Result<String, StepError> {
     let outcomes = context.stop_background().await;
+    for finding in context.losses.take_findings() {
+        context.add_finding(finding);
+    }
+
     let breaches: Vec<_> = outcomes.iter().flat_map(|all| &all.breaches).collect();
     if breaches.is_empty() {
         return Ok(counted(outcomes.len(), "workload") + ", no violation");
-    }
-    if let Some(advice) = context.losses.advice() {
-        context.add_finding(advice);
     }
     let words: Vec<_> = breaches.iter().map(|breach| breach.what.as_str()).collect();
     Err(StepError::Failed {

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::accept::Criteria;
 use crate::guard::LiveRunGuard;
 use crate::job::{ScenarioJob, ScenarioJobs};
 
@@ -14,6 +15,7 @@ pub(crate) struct StepInputs {
     /// Where steps save files.
     pub(crate) folder_path: Option<PathBuf>,
     pub(crate) scenario_jobs: Option<ScenarioJobs>,
+    pub(crate) criteria: Criteria,
     pub(crate) is_cluster_new: bool,
     pub(crate) command_variables: Option<BTreeMap<String, String>>,
     pub(crate) replaceable_jobs: Option<Vec<String>>,

@@ -52,6 +52,10 @@ pub(super) fn run(
     at_most: Option<f64>,
     at_least: Option<f64>,
 ) -> Result<String, StepError> {
+    if context.losses.has_judged(name) {
+        return Ok(format!("`{name}` is left to `--accept`"));
+    }
+
     let measures = &mut context.lock().measures;
     let mut limited = Vec::new();
     for measure in measures.iter_mut().filter(|measure| measure.name == name) {

@@ -166,10 +166,14 @@ impl<'l> Instances<'l> {
             .is_some_and(|after| ended >= after)
     }
 
-    /// Returns whether the list is older than a proxy's would be, because the API is slow.
-    pub(super) fn is_outdated(&self) -> bool {
-        let last_refresh = *lock(&self.last_refresh);
-        last_refresh.is_some_and(|read| read.elapsed() > self.interval().max(PROXY_DELAY))
+    /// Returns when the list was last read.
+    pub(super) fn last_read(&self) -> Option<Instant> {
+        *lock(&self.last_refresh)
+    }
+
+    /// Returns whether a list of this age is older than a proxy's would be, because the API or this machine is slow.
+    pub(super) fn is_outdated(&self, age: Duration) -> bool {
+        age >= self.context.time_scale.exact(PROXY_DELAY)
     }
 
     /// Returns whether an allocation runs whose address has not been read yet.

@@ -12,6 +12,7 @@ use tokio::time::MissedTickBehavior;
 use super::instances::{Instance, Instances};
 use super::load_result::{Attempt, RequestLog};
 use super::{Workload, WorkloadContext, WorkloadOutcome};
+use crate::accept::ConcernKind;
 use crate::grammar::{
     ArgumentSyntax, ArgumentType, Keyword, KeywordArguments, MeasurementDefinition,
 };
@@ -30,7 +31,7 @@ pub(crate) const SPARSE_RATE: u32 = 2;
 pub(super) const WORD: Keyword<Workload> = Keyword {
     name: "load",
     about: "sends requests to each healthy instance of a job in turn, each on a new connection; a \
-            failed request fails the scenario, unless Nomad was stopping that instance",
+            failed request fails the scenario",
     args: &[
         ArgumentSyntax::required("job", ArgumentType::Job, "the job"),
         ArgumentSyntax::required("port", ArgumentType::Port, "the label of the port"),
@@ -66,11 +67,7 @@ pub(super) const WORD: Keyword<Workload> = Keyword {
         },
         MeasurementDefinition {
             name: "requests_lost",
-            about: "requests that failed or found no instance. Those lost to stops count only with `--request`, or if they fail the run",
-        },
-        MeasurementDefinition {
-            name: "requests_lost_to_stops",
-            about: "requests that failed while Nomad was stopping the instance",
+            about: "requests that failed or found no instance",
         },
         MeasurementDefinition {
             name: "request_ms_p50",
@@ -130,6 +127,22 @@ pub(crate) enum AllowedRequestLoss {
 impl AllowedRequestLoss {
     pub(crate) fn of(tolerant: bool) -> Self {
         if tolerant { Self::Any } else { Self::Nothing }
+    }
+
+    /// Returns what the user must accept if requests have failed with these errors, and that was too much.
+    pub(crate) fn concern<'e>(
+        self,
+        mut errors: impl Iterator<Item = &'e HttpProbeFailure>,
+    ) -> ConcernKind {
+        // With these, a proxy says that it has lost a request.
+        let is_wrong = |status| !matches!(status, 502..=504);
+        if errors.any(|error| error.status().is_some_and(is_wrong)) {
+            ConcernKind::WrongResponse
+        } else if self == Self::Nothing {
+            ConcernKind::LostRequests
+        } else {
+            ConcernKind::Outage
+        }
     }
 }
 
@@ -287,7 +300,7 @@ async fn send(
             }
         }
         let mut routable = instances.routable();
-        let is_blind = instances.is_outdated();
+        let listed = instances.last_read();
         if routable.is_empty() {
             if instances.awaits_address() {
                 log.unsent_for_api += 1;
@@ -303,7 +316,7 @@ async fn send(
         let ports = routable
             .into_iter()
             .map(|instance| (TaskPort::of(&context.agents(), instance.at), instance));
-        pending.spawn(attempt(ports.collect(), within, is_blind));
+        pending.spawn(attempt(ports.collect(), within, listed));
     }
     log.time = Some((began, Instant::now()));
     while let Some(request) = pending.join_next().await {
@@ -315,7 +328,7 @@ async fn send(
 async fn attempt(
     instances: Vec<(TaskPort, Instance)>,
     within: Duration,
-    is_blind: bool,
+    listed: Option<Instant>,
 ) -> Attempt {
     let sent = Instant::now();
     let (last, others) = instances.split_last().expect("the caller has an instance");
@@ -345,7 +358,7 @@ async fn attempt(
         to: to.clone(),
         sent,
         ended: Instant::now(),
-        is_blind,
+        listed,
         error,
     }
 }

@@ -1,7 +1,6 @@
 //! Judges the requests of a load.
 //!
-//! The last requests to an instance that is being stopped may fail, because a list of instances is always a little
-//! old. They are counted separately, and fail the scenario only if they are real requests of the user.
+//! A lost request is lost, whoever has sent it, and also at an instance that is being stopped.
 
 use std::collections::{BTreeMap, HashSet};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -17,9 +16,11 @@ use serde::{Deserialize, Serialize};
 
 use super::instances::{Instance, Instances};
 use super::load::{AllowedRequestLoss, HttpLoad};
-use super::{WorkloadContext, WorkloadOutcome};
+use super::{Breach, WorkloadContext, WorkloadOutcome};
+use crate::accept;
 use crate::failure_kind::StepFailureKind;
 use crate::job::ServiceEndpoint;
+use crate::job::http_check::PortCheck;
 use crate::lists::{joined, tally};
 use crate::mutex::lock;
 use crate::probe::http::{GetError, HttpProbeFailure};
@@ -29,17 +30,33 @@ const GAP_MAX: Duration = Duration::from_secs(3);
 /// At a low rate, this many requests in a row may go to lost instances.
 const GAP_REQUESTS_MAX: u32 = 10;
 
+const LOST: &str = "requests_lost";
+
 /// A request and its result.
 pub(super) struct Attempt {
     pub(super) to: Instance,
     pub(super) sent: Instant,
     pub(super) ended: Instant,
-    /// Whether its instance was chosen from a list that was outdated, because the API was slow.
-    pub(super) is_blind: bool,
+    /// When the list was read from which its instance was chosen.
+    pub(super) listed: Option<Instant>,
     pub(super) error: Option<HttpProbeFailure>,
 }
 
 impl Attempt {
+    /// Returns whether it has failed only because the sender had not learnt of a stop in time.
+    fn was_sent_blindly(&self, instances: &Instances<'_>) -> bool {
+        // The sample server responds at once, so any delay after the start of the request is this machine's.
+        let arrived = match self.to.load.question {
+            PortCheck::Sample => self.ended,
+            PortCheck::Open | PortCheck::Http(_) => self.sent,
+        };
+        self.error.is_some()
+            && self
+                .listed
+                .is_some_and(|listed| instances.is_outdated(arrived - listed))
+            && instances.was_being_stopped(&self.to.alloc, self.ended)
+    }
+
     /// Returns how long it has waited for its answer, also in vain. A quick refusal has no such time.
     fn time_waited(&self) -> Option<Duration> {
         match self.error {
@@ -60,6 +77,12 @@ pub(crate) struct FailedRequest {
     pub(crate) answer: Option<(String, HttpProbeFailure)>,
 }
 
+impl FailedRequest {
+    pub(crate) fn error(&self) -> Option<&HttpProbeFailure> {
+        self.answer.as_ref().map(|(_, error)| error)
+    }
+}
+
 /// The failed requests of a load on a service of the user.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct ServiceLoadResult {
@@ -67,8 +90,8 @@ pub(crate) struct ServiceLoadResult {
     pub(crate) began_ms: f64,
     pub(crate) is_check: bool,
     pub(crate) loss: AllowedRequestLoss,
-    /// Whether more have failed than the scenario allows.
-    pub(crate) is_breach: bool,
+    /// Is set if more have failed than the scenario allows.
+    pub(crate) breach: Option<Breach>,
     pub(crate) failures: Vec<FailedRequest>,
     /// The longest time without an answer.
     #[serde(default)]
@@ -81,8 +104,10 @@ pub(crate) struct ServiceLoadResult {
 #[derive(Clone, Default)]
 pub(crate) struct LoadResults {
     services: Arc<Mutex<Vec<ServiceLoadResult>>>,
-    /// Whether a load of the script has failed, beginning with a request to a node that has had a fault.
-    has_failed_at_fault: Arc<AtomicBool>,
+    /// About the loads of the script.
+    findings: Arc<Mutex<Vec<RunFinding>>>,
+    /// Whether a load has lost too many requests, and the user's entries decide about that.
+    has_left_loss_to_entries: Arc<AtomicBool>,
 }
 
 impl LoadResults {
@@ -94,11 +119,20 @@ impl LoadResults {
         lock(&self.services).push(sent);
     }
 
-    /// Returns what the author of the scenario can do about its failed requests.
-    pub(crate) fn advice(&self) -> Option<RunFinding> {
-        let text = "if the scenario's fault is meant to cost requests, set `tolerant = true` in `start \"load\"`";
-        let applies = self.has_failed_at_fault.load(Ordering::Relaxed);
-        applies.then(|| RunFindingKind::Advice.with(text))
+    pub(crate) fn take_findings(&self) -> Vec<RunFinding> {
+        std::mem::take(&mut lock(&self.findings))
+    }
+
+    fn add_finding(&self, finding: RunFinding) {
+        let mut findings = lock(&self.findings);
+        if !findings.contains(&finding) {
+            findings.push(finding);
+        }
+    }
+
+    /// Returns whether the user's entries decide about a measurement, in place of the script's limit.
+    pub(crate) fn has_judged(&self, measure: &str) -> bool {
+        measure.ends_with(LOST) && self.has_left_loss_to_entries.load(Ordering::Relaxed)
     }
 }
 
@@ -147,11 +181,8 @@ impl RequestLog {
         instances: &Instances<'_>,
     ) -> WorkloadOutcome {
         let sent = self.done.len();
-        self.done.retain(|request| {
-            !(request.is_blind
-                && request.error.is_some()
-                && instances.was_being_stopped(&request.to.alloc, request.ended))
-        });
+        self.done
+            .retain(|request| !request.was_sent_blindly(instances));
         let mut outcome = self.judge(context, load, instances);
         if let left_out @ 1.. = sent - self.done.len() + self.unsent_for_api {
             outcome.summary +=
@@ -184,67 +215,76 @@ impl RequestLog {
             .done
             .iter()
             .partition(|request| request.error.is_some());
-        let (to_stops, lost): (Vec<&Attempt>, Vec<&Attempt>) = failed
-            .iter()
-            .partition(|request| instances.was_being_stopped(&request.to.alloc, request.ended));
-        let unsent = self.without_instance.len();
-        let took = self.done.iter().filter_map(Attempt::time_waited);
-        let mut measures = super::latencies("request", took);
+        let lost = failed.len() + self.without_instance.len();
         let gap = self.longest_gap(&answered);
-        let gap_max = longest_allowed_gap(context, load);
-        let mut measure = Measure::new("service_gap_ms", millis(gap));
-        measure.at_most = (load.loss == AllowedRequestLoss::NoGap).then(|| millis(gap_max));
-        measures.push(measure);
+        let mut breach = self.breach(context, load, &failed, gap);
+        self.keep_failures(context, load, instances, gap, breach.clone());
+        let is_left_to_entries = breach
+            .take_if(|breach| leave_to_entries(context, load, &failed, breach))
+            .is_some();
 
-        let are_real = load.endpoint.is_some() && !load.is_check;
-        let mut breaches = Vec::new();
+        let mut measures = vec![
+            Measure::count("requests_answered", answered.len()),
+            Measure::count(LOST, lost),
+        ];
+        // A run that has lost some ends before the step that sets this limit.
+        if load.endpoint.is_some()
+            && load.loss == AllowedRequestLoss::Nothing
+            && !is_left_to_entries
+        {
+            measures[1].at_most = Some(0.0);
+        }
+        let took = self.done.iter().filter_map(Attempt::time_waited);
+        measures.extend(super::latencies("request", took));
+        let mut longest_gap = Measure::new("service_gap_ms", millis(gap));
+        if load.loss == AllowedRequestLoss::NoGap && !is_left_to_entries {
+            longest_gap.at_most = Some(millis(longest_allowed_gap(context, load)));
+        }
+        measures.push(longest_gap);
+        for measure in &mut measures {
+            measure.name.insert_str(0, &load.prefix);
+        }
+
+        WorkloadOutcome {
+            measures,
+            breaches: Vec::from_iter(breach),
+            summary: format!(
+                "`{name}`: {} requests answered, {lost} lost; {}",
+                answered.len(),
+                by_node(&answered)
+            ),
+        }
+    }
+
+    /// Describes the failed requests, if there are more than the scenario allows.
+    fn breach(
+        &self,
+        context: &WorkloadContext,
+        load: &HttpLoad,
+        failed: &[&Attempt],
+        gap: Duration,
+    ) -> Option<Breach> {
+        let (name, unsent) = (load.name(), self.without_instance.len());
+        let mut reasons = Vec::new();
         // Without any request, `requests_lost` would be 0.
-        if answered.is_empty()
+        if failed.len() == self.done.len()
             && (load.loss != AllowedRequestLoss::Any || self.done.len() + unsent == 0)
         {
-            breaches.push(format!("`{name}` responded to no request"));
+            reasons.push(format!("`{name}` responded to no request"));
         }
         match load.loss {
             AllowedRequestLoss::Nothing => {
-                let counted = if are_real { &failed } else { &lost };
-                breaches.extend(describe_failed(recorder, load, counted));
-                note_failure_at_fault(context, load, counted);
-                if unsent > 0 {
-                    breaches.push(format!(
-                        "`{name}` had no healthy instance for {unsent} requests"
-                    ));
-                }
+                reasons.extend(describe_lost(&context.recorder, load, failed, unsent));
             }
-            AllowedRequestLoss::NoGap if gap > gap_max => {
-                breaches.push(format!(
-                    "`{name}` responded to no request for {:.1} s",
-                    gap.as_secs_f64()
+            AllowedRequestLoss::NoGap if gap > longest_allowed_gap(context, load) => {
+                let seconds = gap.as_secs_f64();
+                reasons.push(format!(
+                    "`{name}` responded to no request for {seconds:.1} s"
                 ));
             }
             AllowedRequestLoss::NoGap | AllowedRequestLoss::Any => {}
         }
-        self.keep_failures(context, load, instances, gap, !breaches.is_empty());
-        let stops_count = are_real || load.endpoint.is_some() && !breaches.is_empty();
-        let counted = if stops_count { &failed } else { &lost };
-        let lost = unsent + counted.len();
-        measures.splice(0..0, counts(load, [answered.len(), lost, to_stops.len()]));
-        for measure in &mut measures {
-            measure.name.insert_str(0, &load.prefix);
-        }
-        WorkloadOutcome {
-            measures,
-            breaches: breaches
-                .into_iter()
-                .map(|what| kind_of(&failed).breach(what))
-                .collect(),
-            summary: format!(
-                "`{name}`: {} requests answered, {lost} lost, {} {} at instances that were being stopped; {}",
-                answered.len(),
-                to_stops.len(),
-                if stops_count { "of them" } else { "more" },
-                by_node(&answered)
-            ),
-        }
+        (!reasons.is_empty()).then(|| kind_of(failed).breach(reasons.join("; ")))
     }
 
     fn longest_gap(&self, answered: &[&Attempt]) -> Duration {
@@ -261,7 +301,7 @@ impl RequestLog {
         load: &HttpLoad,
         instances: &Instances<'_>,
         gap: Duration,
-        is_breach: bool,
+        breach: Option<Breach>,
     ) {
         let Some(to) = load.endpoint.clone() else {
             return;
@@ -284,7 +324,7 @@ impl RequestLog {
             began_ms: self.time.map_or(0.0, |(began, _)| recorder.at_ms(began)),
             is_check: load.is_check,
             loss: load.loss,
-            is_breach,
+            breach,
             failures: refused.chain(unsent).collect(),
             gap_ms: millis(gap),
             ready_ms: instances.ready_ms(),
@@ -305,25 +345,65 @@ fn kind_of(failed: &[&Attempt]) -> StepFailureKind {
     StepFailureKind::NoAnswer
 }
 
-fn describe_failed(
+fn describe_lost(
     recorder: &TimelineRecorder,
     load: &HttpLoad,
     failed: &[&Attempt],
+    unsent: usize,
 ) -> Option<String> {
-    let first = failed.first()?;
-    Some(format!(
-        "{} of the requests to `{}` failed; the first at {:.1} s to `{}` on `{}`: {}",
-        failed.len(),
-        load.name(),
+    let name = load.name();
+    let Some(first) = failed.first() else {
+        return (unsent > 0)
+            .then(|| format!("`{name}` had no healthy instance for {unsent} requests"));
+    };
+
+    let mut text = format!(
+        "{} of the requests to `{name}` failed; the first at {:.1} s to `{}` on `{}`: {}",
+        failed.len() + unsent,
         recorder.at_ms(first.sent) / 1000.0,
         first.to.name,
         first.to.node,
         first.error.as_ref()?
-    ))
+    );
+    if unsent > 0 {
+        text += &format!("; it had no healthy instance for {unsent} of them");
+    }
+    Some(text)
 }
 
-fn note_failure_at_fault(context: &WorkloadContext, load: &HttpLoad, failed: &[&Attempt]) {
-    let (None, Some(first)) = (&load.endpoint, failed.first()) else {
+/// Returns whether the run goes on despite a breach. For a service of the user, its cause decides later which entry
+/// must accept it.
+fn leave_to_entries(
+    context: &WorkloadContext,
+    load: &HttpLoad,
+    failed: &[&Attempt],
+    breach: &Breach,
+) -> bool {
+    let losses = &context.losses;
+    let is_left = if load.endpoint.is_some() {
+        context.criteria.may_accept_failed_requests()
+    } else {
+        let errors = failed.iter().filter_map(|request| request.error.as_ref());
+        let entry = load.loss.concern(errors).of(&load.job);
+        let mut finding = entry.with(RunFindingKind::Problem.with(&breach.what));
+        let is_accepted = context.criteria.accept(&mut finding);
+        if is_accepted {
+            losses.add_finding(finding);
+        } else {
+            note_failure_at_fault(context, failed);
+            losses.add_finding(accept::how_to_accept([&entry]));
+        }
+        is_accepted
+    };
+    losses
+        .has_left_loss_to_entries
+        .fetch_or(is_left, Ordering::Relaxed);
+    is_left
+}
+
+/// Tells the author of a scenario what to do if the first failed request went to a node that has had a fault.
+fn note_failure_at_fault(context: &WorkloadContext, failed: &[&Attempt]) {
+    let Some(first) = failed.first() else {
         return;
     };
 
@@ -332,8 +412,10 @@ fn note_failure_at_fault(context: &WorkloadContext, load: &HttpLoad, failed: &[&
         .of(TimelineEventKind::Injected)
         .filter_map(|event| event.agent.as_ref());
     if with_faults.any(|agent| agent.as_str() == first.to.node) {
-        let flag = &context.losses.has_failed_at_fault;
-        flag.store(true, Ordering::Relaxed);
+        let text = "if the scenario's fault is meant to cost requests, set `tolerant = true` in `start \"load\"`";
+        context
+            .losses
+            .add_finding(RunFindingKind::Advice.with(text));
     }
 }
 
@@ -359,17 +441,4 @@ fn longest_allowed_gap(context: &WorkloadContext, load: &HttpLoad) -> Duration {
     context
         .allowed(context.scale_of_limits.exact(GAP_MAX))
         .max(super::interval_for(load.rate) * GAP_REQUESTS_MAX)
-}
-
-fn counts(load: &HttpLoad, [answered, lost, to_stops]: [usize; 3]) -> [Measure; 3] {
-    let mut lost = Measure::count("requests_lost", lost);
-    // A run that has lost some ends before the step that sets this limit.
-    if load.endpoint.is_some() && load.loss == AllowedRequestLoss::Nothing {
-        lost.at_most = Some(0.0);
-    }
-    [
-        Measure::count("requests_answered", answered),
-        lost,
-        Measure::count("requests_lost_to_stops", to_stops),
-    ]
 }

@@ -29,6 +29,7 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::{oneshot, watch};
 use tokio::task::JoinHandle;
 
+use crate::accept::Criteria;
 use crate::failure_kind::StepFailureKind;
 use crate::grammar::Keyword;
 use crate::job::{OwnService, ServiceEndpoint};
@@ -143,7 +144,7 @@ fn latencies(noun: &str, took: impl Iterator<Item = Duration>) -> Vec<Measure> {
 }
 
 /// A failure that a workload saw.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Breach {
     /// What was observed.
     pub what: String,
@@ -176,6 +177,7 @@ pub(crate) struct WorkloadContext {
     pub(crate) run: String,
     /// Gets the requests to the user's services that have failed.
     pub(crate) losses: LoadResults,
+    pub(crate) criteria: Criteria,
     /// What the steps have done to the agents.
     pub(crate) ledger: ActiveFaults,
     stop: watch::Sender<Option<StopReason>>,
@@ -199,6 +201,7 @@ impl WorkloadContext {
             scale_of_limits: TimeScale::default(),
             run: String::new(),
             losses: LoadResults::default(),
+            criteria: Criteria::default(),
             ledger: ActiveFaults::default(),
             stop: watch::Sender::new(None),
         }

@@ -12,6 +12,7 @@ use rehearse_cluster::local::{
 };
 use rehearse_nomad::environment::Environment;
 use rehearse_nomad::secrets::RunSecrets;
+use rehearse_scenario::accept::Criteria;
 use rehearse_scenario::runner::{TestInputs, UndoScope};
 
 use crate::command_line::settings;
@@ -65,6 +66,22 @@ impl Context {
     /// Returns the secrets in the options of the command.
     pub fn secrets(&self) -> RunSecrets {
         crate::command_line::secrets::of(&self.invocation)
+    }
+
+    /// Returns what the user has accepted, and what they demand.
+    pub fn criteria(&self) -> Criteria {
+        let entries = self.invocation.matches.try_get_many("accept");
+        Criteria {
+            accepted: entries
+                .ok()
+                .flatten()
+                .into_iter()
+                .flatten()
+                .cloned()
+                .collect(),
+            is_strict: self.invocation.has("strict"),
+            requires_requests: self.invocation.has("require-requests"),
+        }
     }
 
     pub fn root(&self) -> StateRoot {

@@ -48,8 +48,7 @@ fn options_for_workers(invocation: &CommandInvocation) -> Vec<repeat::GivenOptio
     let mut options = repeat::changed_options(invocation);
     options.retain(|(option, _)| {
         // A worker never boots `--from`, but `cluster-upgrade` reads its files.
-        !["strict", "require-requests"].contains(option)
-            && (*option == "from" || invocation.has_effect(option))
+        *option == "from" || invocation.has_effect(option)
     });
     options
 }
@@ -104,7 +103,8 @@ impl FleetArgs {
         }
         fleet.check_cluster()?;
         let terminal = TerminalPrinter::new(context.format, StepArgs::default());
-        let reporter = Reporter::open(spread.reports, &spread.runs, context.secrets(), terminal);
+        let reporter = Reporter::open(spread.reports, &spread.runs, context.secrets(), terminal)
+            .judging_by(context.criteria());
         let outcome = fleet.run(&reporter, signals::interrupt()).await;
         before_summary(&reporter, context);
         terminal::finish(reporter, outcome, context)

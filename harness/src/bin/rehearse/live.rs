@@ -398,7 +398,8 @@ impl LiveRun<'_> {
         }
         listing.announce();
         let terminal = TerminalPrinter::new(context.format, self.steps);
-        let reporter = Reporter::open(self.reports, &runs, secrets, terminal);
+        let reporter =
+            Reporter::open(self.reports, &runs, secrets, terminal).judging_by(context.criteria());
         let reporting = LiveReportOptions {
             reporter: &reporter,
             repeat_options: &context.repeat_options,

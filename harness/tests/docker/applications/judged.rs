@@ -4,6 +4,7 @@ use rand::SeedableRng as _;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject, to_notes};
+use rehearse_scenario::accept::{Acceptance, ConcernKind, Criteria};
 use rehearse_scenario::report::Verdict;
 use rehearse_scenario::runner::{HostProblems, RunRecording};
 use serde_json::{Value, json};
@@ -24,6 +25,11 @@ pub(crate) fn tests() -> Vec<Test> {
             "applications::recorded::rules",
             &[],
             super::rules::each_rule_speaks_for_its_own_cases_and_no_others,
+        ),
+        Test::new(
+            "applications::recorded::entries",
+            &[],
+            a_failure_is_accepted_by_its_own_entries_and_by_no_others,
         ),
         Test::new(
             "applications::edited::out-of-memory",
@@ -86,7 +92,7 @@ pub(super) fn findings(
     let mut recording: RunRecording = serde_json::from_value(recording.clone()).unwrap();
     recording.load = load;
     let mut findings = Vec::new();
-    let (verdict, reason) = recording.judge(&mut findings);
+    let (verdict, reason) = recording.judge(&Criteria::default(), &mut findings);
     (verdict, reason, findings)
 }
 
@@ -114,7 +120,11 @@ fn assert_fields_agree_with_text(finding: &RunFinding) {
         RunFindingKind::Cause | RunFindingKind::Warning
     ) {
         assert!(
-            matches!(finding.subjects[..], [RunFindingSubject::Job(_)]),
+            matches!(
+                finding.subjects[..],
+                [RunFindingSubject::Job(_)]
+                    | [RunFindingSubject::Job(_), RunFindingSubject::Entry(_)]
+            ),
             "{finding:?}"
         );
     }
@@ -227,7 +237,7 @@ fn a_volume_that_stays_behind_is_named() {
         allocation["files"] = json!([]);
     }
     let (_, text) = judge(&recording, HostProblems::calm());
-    assert_line(&text, &["data may be lost", "`/db` stayed behind"]);
+    assert_line(&text, &["warning: `web.g[", "`/db` stayed behind"]);
 }
 
 /// Gives all jobs of all cases a substitute that can make their programs fail.
@@ -265,13 +275,23 @@ fn a_substitute_excuses_only_a_job_that_has_never_worked() {
     );
 }
 
-/// Only a task in a container loses data with it, and that would need an image.
 fn data_beside_a_volume_fails_its_job() {
-    for (volume, path, expected) in [
-        (Some("/dtaa"), "/data/dump.rdb", Verdict::Failed),
-        (Some("/var/lib/db"), "/var/lib/db/data", Verdict::Failed),
-        (Some("/data"), "/home/notes", Verdict::Passed),
-        (None, "/data/dump.rdb", Verdict::Passed),
+    for (volume, is_empty, path, expected) in [
+        (Some("/dtaa"), false, "/data/dump.rdb", Verdict::Failed),
+        (
+            Some("/var/lib/db"),
+            false,
+            "/var/lib/db/data",
+            Verdict::Failed,
+        ),
+        (
+            Some("/app/upload"),
+            true,
+            "/app/uploads/photo.jpg",
+            Verdict::Failed,
+        ),
+        (Some("/data"), false, "/home/notes", Verdict::Passed),
+        (None, false, "/data/dump.rdb", Verdict::Passed),
     ] {
         let mut recording = recordings::read("runs/well-made");
         let seen = &mut recording["seen"];
@@ -281,11 +301,49 @@ fn data_beside_a_volume_fails_its_job() {
         let mut unsaved = serde_json::Map::new();
         for allocation in seen["allocations"].as_array().unwrap() {
             let id = allocation["id"].as_str().unwrap().to_owned();
-            unsaved.insert(id, json!({ "task": "t", "path": path }));
+            let empty_volume = volume.filter(|_| is_empty);
+            unsaved.insert(
+                id,
+                json!({ "task": "t", "path": path, "empty_volume": empty_volume }),
+            );
         }
         seen["unsaved"] = unsaved.into();
         let (verdict, text) = judge(&recording, HostProblems::calm());
         assert_eq!(verdict, expected, "{path}: {text}");
+        assert_eq!(
+            text.contains("data was lost"),
+            verdict == Verdict::Failed,
+            "{text}"
+        );
+    }
+}
+
+fn a_failure_is_accepted_by_its_own_entries_and_by_no_others() {
+    for case in CASES {
+        let value = recordings::read(&file(case));
+        let (verdict, _, found) = findings(&value, HostProblems::calm());
+        let own = Vec::from_iter(found.iter().filter_map(Acceptance::of));
+        let mut recording: RunRecording = serde_json::from_value(value.clone()).unwrap();
+        recording.load = HostProblems::calm();
+        let with = |accepted| {
+            let criteria = Criteria {
+                accepted,
+                ..Criteria::default()
+            };
+            recording.judge(&criteria, &mut Vec::new()).0
+        };
+
+        let jobs = value["seen"]["jobs"].as_array().unwrap().iter();
+        let ids = jobs.map(|job| job["id"].as_str().unwrap());
+        let all = ids.flat_map(|id| ConcernKind::ALL.map(|kind| kind.of(id)));
+        let others = all.filter(|entry| !own.contains(entry));
+        assert_eq!(with(others.collect()), verdict, "{}", case.name);
+
+        // With an entry for requests, the step that stops a load would not have failed.
+        let mut loads = value["seen"]["sent"].as_array().unwrap().iter();
+        if loads.all(|load| load["breach"].is_null()) && case.name != "wrong-answer" {
+            assert_eq!(with(own), Verdict::Passed, "{}", case.name);
+        }
     }
 }
 
@@ -297,7 +355,7 @@ fn a_request_to_an_instance_that_is_not_ready_is_explained() {
     let answer = json!([new["id"], { "Error": { "Status": { "status": 503, "body": "" } } }]);
     sent["failures"] =
         json!([{ "sent_ms": new["healthy_ms"], "ended_ms": new["healthy_ms"], "answer": answer }]);
-    sent["is_breach"] = json!(true);
+    sent["breach"] = json!({ "what": "a request failed", "timed": true });
     for (load, expected) in [
         (HostProblems::calm(), Verdict::Failed),
         (HostProblems::busy(), Verdict::Inconclusive),

@@ -62,10 +62,10 @@ pub const CASES: &[Case] = &[
         expected: Expected::Fails,
         lines: &[
             &["`early.g[", "first responded", "early.nomad.hcl:3"],
-            &["warning: `hasty.g[", "`shutdown_delay", "hasty.nomad.hcl:5"],
+            &["also: `hasty.g[", "lost requests: ", "`shutdown_delay", "hasty.nomad.hcl:5"],
             &["pause: `single` paused for"],
             &["warning: `stubborn.g[", "`kill_timeout`", "stubborn.nomad.hcl:27"],
-            &["warning: data was lost", "`alloc/data/orders`", "writer.nomad.hcl:5"],
+            &["warning: `writer.g[", "`alloc/data/orders`", "writer.nomad.hcl:5"],
             &["exited with 1", "`fatal: planted`", "`min_healthy_time`, crash.nomad.hcl:3"],
         ],
     },
@@ -282,7 +282,7 @@ pub const CASES: &[Case] = &[
         jobs: &[("web", &[BASH, WRITES, ("\"1s\"", "\"6s\"")])],
         next: None,
         expected: Expected::Passes,
-        lines: &[&["warning: data was lost", "they were only on `client-", "web.nomad.hcl:5"]],
+        lines: &[&["warning: `web.g[", "they were only on `client-", "web.nomad.hcl:5"]],
     },
     Case {
         name: "host-volume",

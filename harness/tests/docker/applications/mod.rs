@@ -124,7 +124,7 @@ async fn real_requests_and_the_users_check_decide() {
             "(secret)",
         ],
     );
-    assert_line(&text, &["web_requests_lost_to_stops", " 0"]);
+    assert_line(&text, &["web_requests_lost", " 0"]);
 
     let (code, text) = run(&sandbox, &rollout("http://web/orders")).await;
     assert_eq!(code, 30, "{text}");
@@ -353,10 +353,12 @@ async fn app_tests_a_folder_and_stops_at_a_mistake() {
     )
     .await;
     assert_eq!(code, 31, "{text}");
-    assert_line(&text, &["web", "passed", "rollout, drain, client-loss"]);
-    assert_line(&text, &["5 passed, with 1 assumption"]);
-    assert_line(&text, &["`--strict`", "the assumptions above"]);
-    assert_line(&text, &["warning: ", "while real requests fail"]);
+    assert_line(&text, &["web", "not tested", "rollout, drain, client-loss"]);
+    assert_line(&text, &["5 inconclusive, with 1 assumption"]);
+    assert_line(
+        &text,
+        &["`--strict` allows no assumption", "`nomad/jobs/web`"],
+    );
 }
 
 async fn only_health_checks_are_refused_on_request_and_not_by_strict() {
@@ -368,11 +370,9 @@ async fn only_health_checks_are_refused_on_request_and_not_by_strict() {
             &["job-rollout", "--job=.", "--var=requests=10", option],
         )
         .await;
-        // `--strict` refuses the simulated agents.
-        assert_eq!(code, 31, "{text}");
-        let error = text.lines().find(|line| line.contains("was given"));
+        assert_eq!(code, if is_refused { 31 } else { 0 }, "{text}");
         assert_eq!(
-            error.expect(&text).contains("real requests"),
+            text.contains("`--require-requests` was given"),
             is_refused,
             "{text}"
         );

@@ -20,6 +20,7 @@ crate::tests! {
     nomad_itself_writes_the_templates_of_a_stand_in: [Docker, Nomad, Nightly],
     nomad_itself_need_not_call_a_group_without_updates_healthy: [Docker, Nomad, Nightly],
     var_and_var_file_set_the_variables_of_jobs: [Agents],
+    on_nomad_itself_any_file_beside_an_empty_volume_is_lost_data: [Docker, Nomad, Nightly],
 }
 
 pub(super) const STAND_IN: Change = ("/usr/local/bin/rehearse-agent", "/no/such/program");
@@ -400,4 +401,63 @@ async fn var_and_var_file_set_the_variables_of_jobs() {
         assert_eq!(code, 2, "{text}");
         assert_line(&text, &[error]);
     }
+}
+
+async fn on_nomad_itself_any_file_beside_an_empty_volume_is_lost_data() {
+    let sandbox = Sandbox::new().await;
+    let name = format!("uploads-{}", std::process::id());
+    sandbox
+        .run_ok(&[
+            "up",
+            &name,
+            "--engine=simulator",
+            "--servers=1",
+            "--clients=1",
+        ])
+        .await;
+    let image = crate::containers::image(&sandbox, &name).await;
+    sandbox.run_ok(&["down", &name]).await;
+
+    for (job, folder) in [
+        ("uploads", "/app/uploads"),
+        ("kept", "/app/upload"),
+        ("cached", "/var/cache/app"),
+    ] {
+        let config = format!(
+            "image = \"{image}\"\n ports = [\"http\"]\n entrypoint = [\"/bin/sh\", \"-c\"]\n \
+             args = [\"mkdir -p {folder}; echo a > {folder}/photo.jpg; exec rehearse-agent workload\"]"
+        );
+        let changes = [
+            ("\"raw_exec\"", "\"docker\"\n user = \"root\""),
+            ("command = \"/usr/local/bin/rehearse-agent\"", ""),
+            ("args    = [\"workload\"]", &config),
+            (
+                "network {",
+                "volume \"v\" {\n type = \"host\"\n source = \"v\"\n }\n network {",
+            ),
+            (
+                MORE,
+                "volume_mount {\n volume = \"v\"\n destination = \"/app/upload\"\n }",
+            ),
+        ];
+        let source = format!("source = \"{job}\"");
+        add(
+            &sandbox,
+            job,
+            &[&changes[..], &[("source = \"v\"", &source)]].concat(),
+        );
+    }
+    let (code, text) = on_nomad(&sandbox).await;
+    sandbox.docker.remove_image(&image).await.unwrap();
+    assert_eq!(code, 30, "{text}");
+    assert_line(
+        &text,
+        &[
+            "failed: data was lost",
+            "`/app/uploads/photo.jpg`",
+            "stayed empty",
+        ],
+    );
+    assert_line(&text, &["`--accept uploads:lost-data`"]);
+    assert_line(&text, &["jobs: 2 passed, 1 failed"]);
 }

@@ -268,7 +268,7 @@ pub(super) const SITUATIONS: &[Situation] = &[
             r#"stop_job { job = "whoami" }"#,
             THREE_SECONDS,
         ],
-        rows: &[Measurement("requests_lost_to_stops", "at_most = 0")],
+        rows: &[Measurement("requests_lost", "at_most = 0")],
         ..ONE_SERVER
     },
     Situation {

@@ -22,6 +22,8 @@ job "[[ var "job_name" . ]]" {
         args    = ["workload", "-version", "[[ var "version" . ]]"]
       }
 
+      shutdown_delay = "2s"
+
       resources {
         cpu    = 50
         memory = 32

@@ -249,6 +249,7 @@ impl Attempt<'_> {
             next: extras.next,
             no_containers: proxy::obstacle(self.docker.as_ref(), programs, extras.tools.is_some()),
             tools: extras.tools,
+            mocks: self.companions.unwanted.clone(),
             docker: facts.id.clone(),
             docker_version: facts.version.clone(),
             subnet,

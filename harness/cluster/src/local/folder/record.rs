@@ -2,6 +2,7 @@
 
 use std::net::Ipv4Addr;
 
+use rehearse_nomad::companion::Product;
 use rehearse_nomad::owner::OwnerProcess;
 use rehearse_nomad::spec::{AgentName, AgentPlan, Arch, ClusterSpec, HTTP_PORT, Subnet};
 use rehearse_nomad::target::{AgentInfo, EngineInfo};
@@ -121,6 +122,9 @@ pub struct ClusterRecord {
     /// Why clients cannot run containers on this engine; `None` if they can.
     #[serde(default = "no_containers_by_default")]
     pub no_containers: Option<String>,
+    /// What the user has chosen to mock for the jobs.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub mocks: Vec<Product>,
     /// The Docker engine's own ID.
     pub docker: String,
     /// The Docker engine's version.

@@ -1,12 +1,13 @@
 //! Everything that a run may have to assume about production, and the option with which the user supplies it.
 
+use rehearse_nomad::companion::Product;
 use rehearse_nomad::escape;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject};
 
+use crate::accept::ConcernKind;
+
 /// The topic of tasks whose programs did not run.
 pub(crate) const STAND_INS: &str = "tasks work, although stand-ins ran in their place";
-/// What is assumed of each of them.
-pub(crate) const TASK_WORKS: &str = "this task works, although ";
 
 /// Something that must be true in production.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -125,7 +126,7 @@ impl Assumption {
             Self::Chroot(path) => (format!("the clients' `chroot_env` has `{path}`, which `exec` does not see by default"), Confirm(format!("chroot={path}"))),
             Self::User(name) => (format!("clients have the user `{name}`, and let tasks run as it"), Confirm(format!("user={name}"))),
             Self::Owner(id) => (format!("the task may read a file that belongs to ID {id}"), Confirm(format!("owner={id}"))),
-            Self::Program(why) => (format!("{TASK_WORKS}a stand-in ran in place of {why}"), Option(String::new())),
+            Self::Program(why) => (format!("this task works, although a stand-in ran in place of {why}"), Option(String::new())),
             Self::Download => ("this artifact can be downloaded, and has what the task needs".into(), Option("--pull missing".into())),
             Self::Check(name) => (format!("this check of `{name}` passes as it is written"), Confirm(format!("check={name}"))),
             Self::Connect => ("Consul Connect works, and its intentions allow these connections".into(), Confirm("connect".into())),
@@ -218,6 +219,33 @@ impl Assumption {
             Variable(_) | Secret(_) | Key(_) | ConsulToken | Policy(..) | VaultRole(_) | VaultEngine(_) => "templates get their values (`--nomad-var`, `--vault-secret`, `--consul-key`, `--acl-policy`)",
             Hcl1 | Rendered | DockerOption(_) | Login(_) | ImageArch(_) | Exec | Chroot(_) | User(_) | Owner(_) | Check(_) | Download | NotSimulated(_) => "settings and downloads that were left out work",
         }
+    }
+
+    /// Returns the finding that a job has not run as it is, if that is what this means. A mock is such a stand-in,
+    /// unless it is among those that the user has `chosen`.
+    pub fn stand_in(&self, job: &str, place: &str, chosen: &[Product]) -> Option<RunFinding> {
+        let (product, real, mock) = match self {
+            Self::Program(why) => {
+                let finding = RunFindingKind::Unproven
+                    .with(format!("a stand-in ran in place of {why}"))
+                    .naming(place)
+                    .about(RunFindingSubject::Topic(STAND_INS.to_owned()));
+                return Some(ConcernKind::StandIn.of(job).with(finding));
+            }
+            Self::Consul => (Product::Consul, "--consul", "--no-consul"),
+            Self::Vault => (Product::Vault, "--vault", "--no-vault"),
+            _ => return None,
+        };
+        if chosen.contains(&product) {
+            return None;
+        }
+
+        let remedy = format!("Start the cluster with `{real}`, or choose the mock with `{mock}`");
+        let finding = RunFindingKind::Unproven
+            .with(format!("a mock ran in place of {product}"))
+            .naming(place)
+            .with_remedy(". ", remedy);
+        Some(ConcernKind::Mock.of(job).with(finding))
     }
 
     /// Returns the assumption, its place, and the option that supplies it.

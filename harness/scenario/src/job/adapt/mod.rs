@@ -72,7 +72,7 @@ pub use template_change::TemplateChange;
 pub use template_data::NomadVariables;
 pub use together::fit_to_each_other;
 
-pub(crate) use assumption::{STAND_INS, TASK_WORKS};
+pub(crate) use assumption::STAND_INS;
 pub(crate) use containers::NETWORK_TASK;
 pub(crate) use coverage::{JobCoverage, TaskRun};
 pub(crate) use programs::path_in_task_dir;

@@ -91,6 +91,12 @@ pub(super) struct Unsaved {
     empty_volume: Option<String>,
 }
 
+impl Unsaved {
+    pub(super) fn has_empty_volume(&self) -> bool {
+        self.empty_volume.is_some()
+    }
+}
+
 /// Returns whether a path has a name that programs use for what must last.
 fn looks_like_data(path: &str) -> bool {
     const NAMES: [&str; 9] = [
@@ -102,22 +108,35 @@ fn looks_like_data(path: &str) -> bool {
             .any(|word| NAMES.contains(&word))
 }
 
+/// Returns whether a path is in one of the usual places for temporary files, logs and caches.
+fn is_temporary(path: &str) -> bool {
+    // The entry points of many images, such as that of nginx, write their configuration to `/etc` at each start.
+    const TREES: [&str; 4] = ["/dev", "/etc", "/run", "/var/run"];
+    const FOLDERS: [&str; 7] = [
+        ".cache",
+        "__pycache__",
+        "cache",
+        "log",
+        "logs",
+        "temp",
+        "tmp",
+    ];
+    TREES.iter().any(|tree| Path::new(path).starts_with(tree))
+        || path.split('/').any(|name| FOLDERS.contains(&name))
+        || NO_DATA.iter().any(|end| path.ends_with(end))
+}
+
+/// Returns whether a container of the group has a volume that it may write to.
+pub(super) fn has_writable_volume(group: &Value) -> bool {
+    let mut tasks = list(group, "Tasks").iter();
+    tasks.any(|task| writable_volumes(task).next().is_some())
+}
+
 pub(super) async fn unsaved(
     target: &dyn Target,
     alloc: &ReportedAllocation,
     group: &Value,
 ) -> Option<Unsaved> {
-    const PASSING: [&str; 9] = [
-        "__pycache__",
-        "cache",
-        "dev",
-        "etc",
-        "log",
-        "logs",
-        "run",
-        "temp",
-        "tmp",
-    ];
     let client = &AgentName(alloc.node.clone());
     for written in list(group, "Tasks") {
         if written["Driver"] != "docker" {
@@ -126,10 +145,7 @@ pub(super) async fn unsaved(
         let task = text(written, "Name").to_owned();
         let container = &format!("{task}-{}", alloc.id);
         let mut paths = target.unsaved_paths(client, container).await;
-        paths.retain(|path| {
-            !NO_DATA.iter().any(|end| path.ends_with(end))
-                && !path.split(['/', '.']).any(|word| PASSING.contains(&word))
-        });
+        paths.retain(|path| !is_temporary(path));
         paths.sort_by_key(|path| !looks_like_data(path));
         for path in paths.into_iter().take(FOLDERS_MAX) {
             if target.is_empty_path(client, container, &path).await != Some(false) {
@@ -155,7 +171,7 @@ pub(super) async fn unsaved(
 }
 
 /// Describes data that a group has lost. That fails it if the user's check has missed it, or if its file shows that
-/// its only instance should have kept it.
+/// it should have kept it.
 pub(super) fn lost(seen: &RunObservations, group: &Group<'_>) -> Option<Diagnosis> {
     let in_container = group
         .iter()
@@ -164,7 +180,13 @@ pub(super) fn lost(seen: &RunObservations, group: &Group<'_>) -> Option<Diagnosi
         .into_iter()
         .chain(in_container)
         .max_by_key(|(_, fails)| *fails)?;
-    let lost = Diagnosis::new(&group.job.id, finding, fails || seen.has_failed_check);
+    let fails = fails || seen.has_failed_check;
+    let finding = if fails {
+        finding.after("data was lost: ")
+    } else {
+        finding
+    };
+    let lost = Diagnosis::new(&group.job.id, finding, fails);
     Some(lost.showing(JobSymptom::LostData(group.name.to_owned())))
 }
 
@@ -181,9 +203,10 @@ fn lost_with_container(instance: &Instance<'_>) -> Option<(RunFinding, bool)> {
         .lives()
         .iter()
         .find(|life| life.request.is_some())?;
-    let (version, is_data) = (group.version(alloc), looks_like_data(path));
+    let version = group.version(alloc);
+    let is_data = empty_volume.is_some() || looks_like_data(path);
     let mut lost = format!(
-        "data was lost: `{}` had written `{path}`, which ends with its container",
+        "`{}` had written `{path}`, which ends with its container",
         alloc.name
     );
     let setting_path = group.task_spot(task);
@@ -202,12 +225,7 @@ fn lost_with_container(instance: &Instance<'_>) -> Option<(RunFinding, bool)> {
             format!(", and not to its volume at `{folder}`")
         };
         let place = instance.place(&setting_path.with_text(folder));
-        let is_promised = is_data || empty_volume.is_some();
-        (
-            "mount the volume where the program writes",
-            place,
-            is_promised,
-        )
+        ("mount the volume where the program writes", place, is_data)
     } else if group.written(alloc)["EphemeralDisk"]["Sticky"] == true && alloc.files.is_empty() {
         let remedy = "write to `/alloc/data`, which its `ephemeral_disk` keeps";
         (
@@ -227,15 +245,19 @@ fn lost_with_container(instance: &Instance<'_>) -> Option<(RunFinding, bool)> {
 fn left_behind(seen: &RunObservations, group: &Group<'_>) -> Option<(RunFinding, bool)> {
     group.allocations.iter().find_map(|old| {
         let mut later = group.iter().filter(|alloc| alloc.follows(old));
-        let new = later.next().filter(|_| old.stop_ms.is_some() && group.job.is_service())?;
+        let new = later
+            .next()
+            .filter(|_| old.stop_ms.is_some() && group.job.is_service())?;
         let (name, written) = (&old.name, group.version(new).group(group.name));
         let (disk, is_same_node) = (&written["EphemeralDisk"], new.node == old.node);
         let is_lost = !is_same_node && seen.struck_ms(old).is_some();
-        let has_moved = disk["Migrate"] == true && !is_lost || disk["Sticky"] == true && is_same_node;
+        let has_moved =
+            disk["Migrate"] == true && !is_lost || disk["Sticky"] == true && is_same_node;
         if !old.files.is_empty() && !has_moved {
             let place = group.place(new, &GroupSetting::EphemeralDisk);
             let files = old.files.join("`, `");
-            let mut text = format!("data was lost: `{name}` had written `{files}`, and its replacement started without them");
+            let mut text =
+                format!("`{name}` had written `{files}`, and its replacement started without them");
             let remedy = if is_lost {
                 text += &format!(": they were only on `{}`", old.node);
                 "keep them in a database, or on shared storage"
@@ -243,15 +265,52 @@ fn left_behind(seen: &RunObservations, group: &Group<'_>) -> Option<(RunFinding,
                 "use a volume, or add `ephemeral_disk { migrate = true }` to its group"
             };
             // Several tasks, and downloads, also use this folder for what is made at each start.
-            let is_own = matches!(list(written, "Tasks"), [task] if list(task, "Artifacts").is_empty());
-            let fails = is_own && group.job.is_single(group.name) && old.files.iter().any(|file| looks_like_data(file));
+            let is_own =
+                matches!(list(written, "Tasks"), [task] if list(task, "Artifacts").is_empty());
+            let fails = is_own
+                && group.job.is_single(group.name)
+                && old.files.iter().any(|file| looks_like_data(file));
             return Some((fixable(text, remedy, place), fails));
         }
-        let volume = list(written, "Tasks").iter().find_map(volume_of_client).filter(|_| !is_same_node)?;
+        let volume = list(written, "Tasks")
+            .iter()
+            .find_map(volume_of_client)
+            .filter(|_| !is_same_node)?;
         let text = format!(
-            "data may be lost: `{name}` moved from `{}` to `{}`, but what it had written to `{volume}` stayed behind",
+            "`{name}` moved from `{}` to `{}`, but what it had written to `{volume}` stayed behind",
             old.node, new.node
         );
-        Some((problem(text).naming(group.place(new, &GroupSetting::HostVolume)), false))
+        Some((
+            problem(text).naming(group.place(new, &GroupSetting::HostVolume)),
+            false,
+        ))
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_usual_places_for_temporary_files_are_excused() {
+        for path in [
+            "/tmp/index.html",
+            "/run/nginx.pid",
+            "/var/cache/nginx/proxy_temp/1",
+            "/var/log/nginx/access",
+            "/etc/nginx/conf.d/default.conf",
+            "/usr/lib/python3.11/http/__pycache__/server.cpython-311.pyc",
+            "/root/.cache/pip/http",
+        ] {
+            assert!(is_temporary(path), "{path}");
+        }
+        for path in [
+            "/app/uploads/photo-18034.jpg",
+            "/app/uploads/cache.jpg",
+            "/home/dev/orders",
+            "/srv/run/results.csv",
+        ] {
+            assert!(!is_temporary(path), "{path}");
+        }
+    }
 }

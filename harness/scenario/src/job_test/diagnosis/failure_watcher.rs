@@ -74,20 +74,22 @@ impl FailureWatcher {
         self.suspicions.values().cloned()
     }
 
-    /// Looks at what the containers of single instances have written, before a step replaces them.
+    /// Looks at what containers that may keep data have written, before a step replaces them.
     async fn read_containers(&mut self, context: &StepContext<'_>) {
         self.seen.allocations = self.history.so_far();
         let (now, mut found) = (millis(context.recorder.elapsed()), Vec::new());
         for group in self.seen.groups() {
+            let is_single = group.job.is_single(group.name);
             for alloc in Vec::from_iter(group.running_at(now)) {
-                if group.job.is_single(group.name)
+                let written = group.written(alloc);
+                if (is_single || data::has_writable_volume(written))
                     && group.ready_ms(alloc, now).is_some()
                     && !self.seen.unsaved.contains_key(&alloc.id)
                 {
-                    found.push((
-                        alloc.id.clone(),
-                        data::unsaved(context.target, alloc, group.written(alloc)).await,
-                    ));
+                    let unsaved = data::unsaved(context.target, alloc, written).await;
+                    // Several instances may each keep a copy of what is stored elsewhere.
+                    let unsaved = unsaved.filter(|files| is_single || files.has_empty_volume());
+                    found.push((alloc.id.clone(), unsaved));
                 }
             }
         }

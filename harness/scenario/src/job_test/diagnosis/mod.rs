@@ -4,6 +4,7 @@
 //! `history`, `failure_watcher`, `inspect` and `observe` ask the cluster. [`diagnose`] is a pure function of what they have
 //! seen.
 
+mod accepted;
 mod check_restart;
 mod clues;
 mod comparable;
@@ -27,6 +28,7 @@ use std::collections::BTreeMap;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject};
 use serde_json::Value;
 
+pub(crate) use self::accepted::{AfterAccepted, OTHERS_UNTESTED, take_accepted};
 pub(crate) use self::failure_watcher::FailureWatcher;
 pub use self::failure_watcher::SUSPECTED;
 use self::history::History;
@@ -338,6 +340,11 @@ pub(crate) fn diagnose(seen: &RunObservations) -> Vec<Diagnosis> {
         }
     }
     findings.extend(seen.sent.iter().filter_map(pause));
+    for sent in &seen.sent {
+        if !seen.has_waited_for(&sent.to.service.job) && !seen.has_failed_check {
+            findings.extend(requests::unexplained_breach(&incidents, sent));
+        }
+    }
     add_dropped_jobs(seen, &mut findings);
     findings.retain(|found| {
         found.finding.kind == RunFindingKind::Doubt

@@ -139,7 +139,8 @@ async fn look_at_jobs(
     let only = failed
         .and_then(awaited_job)
         .filter(|_| !seen.hits.is_empty());
-    let has_failed = seen.has_failed || !seen.dropped.is_empty();
+    let has_breach = seen.sent.iter().any(|sent| sent.breach.is_some());
+    let has_failed = seen.has_failed || !seen.dropped.is_empty() || has_breach;
     if !seen.dropped.is_empty() || seen.has_waited && seen.evaluations.is_empty() {
         seen.read_evaluations(context, only).await;
     }

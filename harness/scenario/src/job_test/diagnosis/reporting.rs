@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use rehearse_nomad::finding::{RunFinding, RunFindingKind};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject};
 
+use crate::accept::{self, Acceptance, ConcernKind, Criteria};
 use crate::job::ScenarioJobs;
 use crate::job::adapt::json::{list, text};
 use crate::job::adapt::{NETWORK_TASK, is_stand_in};
@@ -16,6 +17,7 @@ use crate::step::Step;
 pub(crate) fn begin(
     scenario_jobs: Option<&ScenarioJobs>,
     mistakes: &[RunFinding],
+    criteria: &Criteria,
     report: &mut FullReport,
 ) -> bool {
     let mut mistakes = mistakes.to_vec();
@@ -31,8 +33,27 @@ pub(crate) fn begin(
             mistakes.extend_from_slice(&scenario_jobs.mistakes);
         }
     }
-    let Some(first) = mistakes.first_mut() else {
+    if mistakes.is_empty() {
         return false;
+    }
+
+    for mistake in &mut mistakes {
+        attach_entry(mistake);
+    }
+    for accepted in Vec::from_iter(mistakes.extract_if(.., |mistake| criteria.accept(mistake))) {
+        let abandoned = accepted.jobs().find(|job| !report.has_abandoned(job));
+        let abandoned = abandoned.map(accept::abandoned);
+        report.findings.push(accepted);
+        report.findings.extend(abandoned);
+    }
+    let Some(first) = mistakes.first_mut() else {
+        let mut jobs = scenario_jobs.iter().flat_map(|all| &all.jobs);
+        if jobs.all(|job| report.has_abandoned(&job.id)) {
+            report.verdict = Verdict::Passed;
+        } else {
+            report.reason = Some(super::OTHERS_UNTESTED.to_owned());
+        }
+        return true;
     };
     report.verdict = match first.kind {
         RunFindingKind::Doubt => Verdict::Inconclusive,
@@ -42,6 +63,37 @@ pub(crate) fn begin(
     first.kind = RunFindingKind::Cause;
     report.findings.extend(mistakes);
     true
+}
+
+/// Gives what is wrong with a job before it runs the entry that accepts it.
+pub(crate) fn attach_entry(mistake: &mut RunFinding) {
+    let kind = match mistake.kind {
+        RunFindingKind::Doubt => ConcernKind::NotStarted,
+        _ => ConcernKind::Invalid,
+    };
+    let entry = mistake.jobs().next().map(|job| kind.of(job));
+    if let Some(entry) = entry {
+        entry.attach_to(mistake);
+    }
+}
+
+/// In `app`, a run does not answer for the jobs that only run beside its own. And only the first run waits for batch
+/// jobs.
+pub(crate) fn keep_doubts_of_this_run(
+    scenario_jobs: &ScenarioJobs,
+    findings: &mut Vec<RunFinding>,
+) {
+    if !scenario_jobs.mode.is_app() || scenario_jobs.only_starts {
+        return;
+    }
+
+    let own = scenario_jobs.names();
+    findings.retain(|finding| {
+        let is_unfinished =
+            Acceptance::of(finding).is_some_and(|entry| entry.kind == ConcernKind::Unfinished);
+        finding.kind != RunFindingKind::Unproven
+            || !is_unfinished && finding.jobs().all(|job| own.is_about(job))
+    });
 }
 
 /// Adds the line at each place of the cause, or of each job's cause.
@@ -56,9 +108,7 @@ pub(crate) fn add_lines_of_cause(
     let mut causes: Vec<RunFinding> = Vec::new();
     for finding in &*findings {
         let is_first = scenario_jobs.judges_each()
-            && causes
-                .iter()
-                .all(|cause| cause.subjects != finding.subjects);
+            && causes.iter().all(|cause| cause.jobs().ne(finding.jobs()));
         if finding.kind == RunFindingKind::Cause
             || matches!(
                 finding.kind,
@@ -79,7 +129,8 @@ pub(crate) fn add_lines_of_cause(
             let mut line = RunFindingKind::Line
                 .with(line.unwrap_or_default().trim())
                 .at(place);
-            line.subjects.clone_from(&cause.subjects);
+            let jobs = cause.jobs().map(str::to_owned);
+            line.subjects.extend(jobs.map(RunFindingSubject::Job));
             findings.push(line);
         }
     }

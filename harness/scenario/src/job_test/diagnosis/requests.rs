@@ -7,6 +7,7 @@ use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject};
 use super::instance::Instance;
 use super::observe::WrongAnswer;
 use super::{Diagnosis, Group, RunObservations, problem};
+use crate::accept::ConcernKind;
 use crate::failure_kind::StepFailureKind;
 use crate::job::http_check::PortCheck;
 use crate::job::observed::JobSymptom;
@@ -154,48 +155,99 @@ struct Total<'i> {
     first: &'i Incident,
     weight: Weight,
     requests: usize,
+    /// Why the first of them has failed.
+    error: Option<&'i HttpProbeFailure>,
 }
 
 impl Total<'_> {
     /// Returns the end of its message. The numbers are those of the measurements.
     fn cost(&self, all: &[ServiceLoadResult]) -> String {
         let failed: usize = all.iter().map(|sent| sent.failures.len()).sum();
-        let are_excused = matches!(
-            self.first.cause,
-            RequestFailureCause::Stop | RequestFailureCause::DelayedStop
-        ) && all.iter().all(|sent| sent.is_check && !sent.is_breach);
-        let lost = if are_excused { "lost to stops" } else { "lost" };
-        match self.requests {
-            0 => String::new(),
-            count if count < failed && !are_excused => {
-                format!(" ({count} of the {failed} lost requests)")
-            }
-            1 => format!(" (1 request was {lost})"),
-            count => format!(" ({count} requests were {lost})"),
+        let count = match self.requests {
+            0 => return String::new(),
+            count if count < failed => format!("{count} of the {failed} lost requests"),
+            1 => "1 request was lost".to_owned(),
+            count => format!("{count} requests were lost"),
+        };
+        // The finding of a wrong response already quotes it.
+        match self.error.filter(|error| error.status().is_none()) {
+            Some(error) => format!(" ({count}: {error})"),
+            None => format!(" ({count})"),
         }
     }
 }
 
+/// Returns the incident that gets the blame for a failed request.
+fn blamed<'i>(
+    incidents: &'i [Incident],
+    sent: &ServiceLoadResult,
+    failure: &FailedRequest,
+) -> Option<&'i Incident> {
+    incidents
+        .iter()
+        .filter(|incident| incident.is_service && incident.explains(sent, failure))
+        // Until Nomad notices a lost client, requests go there whatever else happens.
+        .filter(|incident| {
+            sent.loss == AllowedRequestLoss::Nothing || incident.cause < RequestFailureCause::Stop
+        })
+        .min_by_key(|incident| incident.cause)
+}
+
+/// Returns the failure of a load that no incident explains. Beside explained requests, only wrong responses count:
+/// other losses have the same entry anyway, or follow from the same cause.
+pub(super) fn unexplained_breach(
+    incidents: &[Incident],
+    sent: &ServiceLoadResult,
+) -> Option<Diagnosis> {
+    let breach = sent.breach.as_ref()?;
+    let (unexplained, explained): (Vec<_>, Vec<_>) = sent
+        .failures
+        .iter()
+        .partition(|failure| blamed(incidents, sent, failure).is_none());
+    let concern = sent
+        .loss
+        .concern(unexplained.iter().filter_map(|failure| failure.error()));
+    if !explained.is_empty() && concern != ConcernKind::WrongResponse {
+        return None;
+    }
+
+    let kind = if breach.timed {
+        StepFailureKind::NoAnswer
+    } else {
+        StepFailureKind::WrongAnswer
+    };
+    Some(Diagnosis {
+        kind,
+        symptom: Some(JobSymptom::Requests(concern)),
+        ..Diagnosis::new(&sent.to.service.job, problem(&breach.what), true)
+    })
+}
+
 /// Returns the incidents that matter: those that have cost the most requests first.
-pub(super) fn explain<'i>(incidents: &'i [Incident], all: &[ServiceLoadResult]) -> Vec<Diagnosis> {
+pub(super) fn explain<'i>(
+    incidents: &'i [Incident],
+    all: &'i [ServiceLoadResult],
+) -> Vec<Diagnosis> {
     let mut totals: BTreeMap<_, Total<'_>> = BTreeMap::new();
-    let mut add = |first: &'i Incident, weight: Weight, requests: usize| {
+    let mut add = |first: &'i Incident, weight: Weight, failure: Option<&'i FailedRequest>| {
         let new = Total {
             first,
             weight,
             requests: 0,
+            error: None,
         };
         let total = totals.entry((&first.group, first.cause)).or_insert(new);
         if weight > total.weight {
             (total.first, total.weight) = (first, weight);
         }
-        total.requests += requests;
+        total.requests += usize::from(failure.is_some());
+        total.error = total.error.or(failure.and_then(FailedRequest::error));
     };
     for incident in incidents
         .iter()
         .filter(|incident| incident.weight > Weight::None)
     {
-        add(incident, incident.weight, 0);
+        add(incident, incident.weight, None);
     }
     let mut findings = Vec::new();
     for sent in all
@@ -204,28 +256,17 @@ pub(super) fn explain<'i>(incidents: &'i [Incident], all: &[ServiceLoadResult]) 
     {
         let mut unexplained = 0;
         for failure in &sent.failures {
-            let possible = incidents
-                .iter()
-                .filter(|incident| incident.is_service && incident.explains(sent, failure));
-            // Until Nomad notices a lost client, requests go there whatever else happens.
-            let possible = possible.filter(|incident| {
-                sent.loss == AllowedRequestLoss::Nothing
-                    || incident.cause < RequestFailureCause::Stop
-            });
-            let Some(incident) = possible.min_by_key(|incident| incident.cause) else {
+            let Some(incident) = blamed(incidents, sent, failure) else {
                 unexplained += 1;
                 continue;
             };
-            let is_excused = sent.is_check
-                && matches!(
-                    incident.cause,
-                    RequestFailureCause::Stop | RequestFailureCause::DelayedStop
-                );
-            let fails = sent.is_breach && !is_excused;
-            let weight = if fails { Weight::Fails } else { Weight::Warns };
-            add(incident, weight, 1);
+            let weight = match sent.breach {
+                Some(_) => Weight::Fails,
+                None => Weight::Warns,
+            };
+            add(incident, weight, Some(failure));
         }
-        if unexplained > 0 && !sent.is_breach && !sent.is_check {
+        if unexplained > 0 && sent.breach.is_none() && !sent.is_check {
             let name = &sent.to.service.name;
             let text = format!(
                 "{} to `{name}` failed during the fault, but some instance responded all the time",
@@ -311,7 +352,7 @@ mod tests {
             began_ms: 0.0,
             is_check: false,
             loss: AllowedRequestLoss::Nothing,
-            is_breach: true,
+            breach: Some(StepFailureKind::NoAnswer.breach("a request failed".to_owned())),
             gap_ms: 0.0,
             failures: vec![FailedRequest {
                 sent_ms: 1.0,

@@ -9,6 +9,7 @@ use serde_json::Value;
 
 use super::instance::{Instance, InstanceTask};
 use super::{Diagnosis, Group, RunObservations, crashes, gaps};
+use crate::accept::ConcernKind;
 use crate::job::ScenarioJob;
 use crate::job::adapt::json::{list, text, texts, unknown_port};
 use crate::job::adapt::{Substitute, TaskFailure, queries, runs_in_client_network};
@@ -273,7 +274,8 @@ pub(crate) fn states(seen: &RunObservations, diagnoses: &[Diagnosis]) -> Vec<Run
             && !seen.has_failed_for(id)
             && let Some(why) = why_unproven(job, &own)
         {
-            findings.push(RunFindingKind::Unproven.with(why).of_job(id));
+            let finding = RunFindingKind::Unproven.with(why).of_job(id);
+            findings.push(ConcernKind::Unfinished.of(id).with(finding));
         }
     }
     findings

@@ -53,7 +53,10 @@ impl VersionComparison {
 
     /// Returns `None` if the new version has passed, or if the runs of either version have not come to a result.
     pub(super) fn between(old: &Trial, new: &Trial) -> Option<Self> {
-        if new.evidence == Evidence::Works || !new.has_result() || !old.has_result() {
+        if matches!(new.evidence, Evidence::Works | Evidence::Abandoned)
+            || !new.has_result()
+            || !old.has_result()
+        {
             return None;
         }
         if new.needs_new_substitute(old) {

@@ -21,7 +21,7 @@ use self::trial::Evidence;
 use crate::job::JobTestMode;
 use crate::plural::counted;
 use crate::report::html::{escaped_with_code, tables};
-use crate::report::text::total_line;
+use crate::report::text::{accepted_entries, total_line};
 use crate::report::{FullReport, JobTableHtml, Verdict, assumptions, distinct};
 
 const HEAD: [&str; 4] = ["job", "result", "runs", "details"];
@@ -32,8 +32,6 @@ const BRIEF_MAX: usize = 2;
 pub struct JobTestTable<'r> {
     reports: Vec<&'r FullReport>,
     outcomes: &'r JobOutcomes,
-    /// Whether all planned runs have taken place.
-    is_complete: bool,
     /// The worst first.
     rows: Vec<&'r JobOutcome>,
     assumptions: Vec<&'r RunFinding>,
@@ -55,15 +53,15 @@ impl<'r> JobTestTable<'r> {
                 &row.job,
             )
         });
-        let is_complete = reports.iter().all(|run| !run.not_run);
         let reports = Vec::from_iter(reports.iter().filter(|run| !run.not_run));
-        let mut shown = Vec::from_iter(rows.iter().filter_map(|row| row.now.reason.as_ref()));
+        let mut shown = Vec::from_iter(rows.iter().filter_map(|row| row.reason()));
         let mut remarks = Vec::new();
         for run in &reports {
             if let Some(reason) = &run.reason
+                && !run.lacks_only_proof
                 && shown.iter().all(|cause| cause.text != *reason)
             {
-                remarks.push(format!("{}: {}: {reason}", run.verdict, run.scenario));
+                remarks.push(format!("{}: {}: {reason}", run.word(), run.scenario));
             }
         }
         let kinds = [
@@ -72,8 +70,11 @@ impl<'r> JobTestTable<'r> {
             RunFindingKind::NotTested,
         ];
         let mut findings = kinds.map(|kind| distinct(kind, reports.clone())).concat();
+        findings.splice(0..0, accepted(outcomes, &reports));
         // A short result shows only the first remarks, and a mistake matters more than an assumption.
-        findings.sort_by_key(|finding| assumptions::topic(finding).is_some());
+        findings.sort_by_key(|finding| {
+            finding.kind != RunFindingKind::Accepted && assumptions::topic(finding).is_some()
+        });
         for finding in findings {
             // Each run finds the same mistake in another instance.
             let is_same = |other: &&RunFinding| {
@@ -91,7 +92,6 @@ impl<'r> JobTestTable<'r> {
             assumptions: distinct(RunFindingKind::Assumed, reports.clone()),
             reports,
             outcomes,
-            is_complete,
             rows,
             remarks,
         })
@@ -170,11 +170,6 @@ impl<'r> JobTestTable<'r> {
                 rows.retain(|row| row.excuse() == excuse);
                 (worst, excuse.unwrap_or("not tested"), names(&rows))
             }
-            (Verdict::Passed, true) if !self.is_complete => (
-                Verdict::Inconclusive,
-                "inconclusive",
-                "some runs did not take place".to_owned(),
-            ),
             (Verdict::Passed, true) => (worst, "passed", jobs),
         }
     }
@@ -184,7 +179,13 @@ impl<'r> JobTestTable<'r> {
         let (_, result, subject) = self.headline();
         let is_simulated = self.reports.iter().any(|run| run.engine.simulated);
         let mark = if is_simulated { " (SIMULATED)" } else { "" };
-        (self.outcomes.mode == JobTestMode::JobTest).then(|| format!("{result}: {subject}{mark}"))
+        let accepted = self
+            .outcomes
+            .findings()
+            .filter(|found| found.kind == RunFindingKind::Accepted);
+        let accepted = accepted_entries(accepted).map(|entries| format!(" ({entries})"));
+        let line = format!("{result}: {subject}{}{mark}", accepted.unwrap_or_default());
+        (self.outcomes.mode == JobTestMode::JobTest).then_some(line)
     }
 
     fn hints(&self) -> Vec<String> {
@@ -222,6 +223,8 @@ impl<'r> JobTestTable<'r> {
                 "runs": Vec::from_iter(row.now.runs.iter().map(|run| &run.scenario)),
                 "untested": Vec::from_iter(row.untested.iter().map(|part| &part.finding)),
                 "reason": row.reason(),
+                "accepted": Vec::from_iter(row.now.all(RunFindingKind::Accepted)),
+                "advice": row.now.all(RunFindingKind::Advice).next(),
                 "substitutes": Vec::from_iter(row.now.all(RunFindingKind::Substitute)),
             }));
         }
@@ -231,7 +234,7 @@ impl<'r> JobTestTable<'r> {
     /// Returns a test suite with a test case for each job.
     pub fn junit(&self) -> String {
         let cases = self.rows.iter().map(|row| {
-            let verdict = self.outcomes.verdict_of(row);
+            let verdict = self.outcomes.counts_as(row);
             let cells = row.cells(true);
             crate::report::junit::JunitCase {
                 class: self.engine_label(),
@@ -239,7 +242,11 @@ impl<'r> JobTestTable<'r> {
                 took_ms: row.now.runs.iter().map(|run| run.took_ms).sum(),
                 verdict,
                 reason: format!("{}: {}", cells[1], cells[3]),
-                output: row.lines_below(usize::MAX),
+                output: [
+                    row.lines_below(usize::MAX),
+                    to_notes(row.now.all(RunFindingKind::Accepted)),
+                ]
+                .concat(),
             }
         });
         crate::report::junit::suite(&Vec::from_iter(cases))
@@ -297,10 +304,7 @@ impl<'r> JobTestTable<'r> {
         let mut lines = Vec::new();
         let mut assumed = self.assumptions.clone();
         for row in &self.rows {
-            if let Some(reason) = row.reason()
-                && (reason.kind != RunFindingKind::Assumed
-                    || self.outcomes.mode == JobTestMode::JobTest)
-            {
+            if let Some(reason) = row.reason() {
                 assumed.retain(|other| {
                     (&other.subjects, &other.places) != (&reason.subjects, &reason.places)
                 });
@@ -321,7 +325,7 @@ impl<'r> JobTestTable<'r> {
             .reports
             .iter()
             .find(|run| run.verdict > Verdict::Skipped);
-        let counts = self.outcomes.worst() > Some(Verdict::Skipped);
+        let counts = self.outcomes.verdict(all) != Verdict::Passed;
         if counts || !is_brief {
             lines.extend(failed.and_then(|run| Some(format!("rerun: {}", run.again.as_ref()?))));
         }
@@ -368,6 +372,11 @@ impl<'r> JobTestTable<'r> {
                 .filter(|part| Some(*part) != row.reason())
             {
                 text += &format!("\n- {}", escape::markdown(&part.text));
+            }
+        }
+        for row in self.rows.iter().filter(|row| row.reason().is_some()) {
+            for advice in row.now.all(RunFindingKind::Advice).take(1) {
+                text += &format!("\n- {}", escape::markdown(&advice.to_string()));
             }
         }
         for hint in self.hints() {
@@ -434,6 +443,19 @@ impl<'r> JobTestTable<'r> {
         html += &tables::section("Assumptions", &assumed);
         html + &tables::section("Other runs", &others)
     }
+}
+
+/// Returns what the user has accepted, and what was left out after that.
+fn accepted<'r>(outcomes: &'r JobOutcomes, reports: &[&'r FullReport]) -> Vec<&'r RunFinding> {
+    let of_runs = reports.iter().flat_map(|run| &run.findings);
+    let mut all = Vec::from_iter(outcomes.findings().chain(of_runs));
+    all.retain(|found| {
+        matches!(
+            found.kind,
+            RunFindingKind::Accepted | RunFindingKind::Abandoned
+        )
+    });
+    all
 }
 
 fn left_to_verbose(remarks: usize, assumptions: usize) -> Option<String> {

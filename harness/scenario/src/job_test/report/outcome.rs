@@ -8,6 +8,7 @@ use rehearse_nomad::secrets::RunSecrets;
 
 use super::comparison::{Relation, VersionComparison};
 use super::trial::{Evidence, Trial};
+use crate::accept::Criteria;
 use crate::job::JobTestMode;
 use crate::job::adapt::{JobDiff, UntestedChange};
 use crate::report::{FullReport, Verdict};
@@ -16,7 +17,7 @@ use crate::report::{FullReport, Verdict};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum JobResult {
-    /// Its own programs have got through all its runs.
+    /// Its own programs have got through all its runs, apart from what the user has accepted.
     Passed,
     NotTested,
     Failed,
@@ -73,11 +74,13 @@ pub(super) struct JobOutcome {
 impl JobOutcome {
     pub(super) fn result(&self) -> JobResult {
         match self.now.evidence {
-            Evidence::Works if self.now.has_started && self.untested.is_empty() => {
-                JobResult::Passed
-            }
             Evidence::Fails | Evidence::Rejected => JobResult::Failed,
             Evidence::Excused if self.is(Relation::Worse) => JobResult::Failed,
+            _ if self.now.unconfirmed.is_some() || !self.untested.is_empty() => {
+                JobResult::NotTested
+            }
+            Evidence::Works if self.now.has_started => JobResult::Passed,
+            Evidence::Abandoned if self.now.reason.is_none() => JobResult::Passed,
             _ => JobResult::NotTested,
         }
     }
@@ -162,7 +165,8 @@ pub struct ChangeCriteria {
 pub struct JobOutcomes {
     pub(super) jobs: Vec<JobOutcome>,
     pub mode: JobTestMode,
-    pub criteria: ChangeCriteria,
+    pub criteria: Criteria,
+    pub of_changes: ChangeCriteria,
 }
 
 impl JobOutcomes {
@@ -183,7 +187,7 @@ impl JobOutcomes {
 
     /// Adds a job that has not run yet.
     pub fn add_job(&mut self, job: &str, file: &str, change: ChangeSinceCommit) {
-        let criteria = self.criteria.clone();
+        let criteria = self.of_changes.clone();
         let outcome = self.entry(job);
         (outcome.file, outcome.change) = (FileLocation::parse(file), change);
         outcome.judge_change(&criteria);
@@ -201,7 +205,8 @@ impl JobOutcomes {
 
     /// Returns whether no further run can change the result of a job.
     pub fn is_decided(&self, job: &str) -> bool {
-        self.has_failed_to_start(job) || self.trial_of(job).is_some_and(Trial::has_failed)
+        let is_over = |trial: &Trial| trial.has_failed() || trial.evidence == Evidence::Abandoned;
+        self.has_failed_to_start(job) || self.trial_of(job).is_some_and(is_over)
     }
 
     /// Decides the job whose file this finding rejects.
@@ -211,7 +216,9 @@ impl JobOutcomes {
             .iter_mut()
             .filter(|outcome| reason.is_about(&outcome.job))
         {
-            outcome.now.add(Trial::rejected(reason.clone()));
+            outcome
+                .now
+                .add(Trial::invalid(reason.clone(), &self.criteria));
         }
     }
 
@@ -235,8 +242,18 @@ impl JobOutcomes {
                 let stored = trial.findings.iter().find_map(VersionComparison::stored);
                 outcome.comparison = outcome.comparison.take().or(stored);
                 outcome.now.add(trial);
-                outcome.judge_change(&self.criteria);
+                outcome.judge_change(&self.of_changes);
             }
+        }
+    }
+
+    /// Records that a run for all jobs has not taken place.
+    pub fn record_missing_run(&mut self) {
+        for outcome in &mut self.jobs {
+            outcome.now.add(Trial {
+                evidence: Evidence::NotRun,
+                ..Trial::default()
+            });
         }
     }
 
@@ -284,7 +301,7 @@ impl JobOutcomes {
             } else {
                 VersionComparison::between(&outcome.before, &outcome.now)
             };
-            outcome.judge_change(&self.criteria);
+            outcome.judge_change(&self.of_changes);
         }
 
         let findings = self.jobs.iter().filter_map(|outcome| {
@@ -296,7 +313,7 @@ impl JobOutcomes {
 
     /// Returns how a job counts for the exit code. One that does not count is skipped.
     pub(super) fn verdict_of(&self, outcome: &JobOutcome) -> Verdict {
-        let is_strict = self.criteria.fails_on_untested;
+        let is_strict = self.of_changes.fails_on_untested;
         if is_strict && outcome.is_untested_change() {
             return Verdict::Inconclusive;
         }
@@ -309,10 +326,12 @@ impl JobOutcomes {
         let lacks_only_lines =
             outcome.now.evidence <= Evidence::Works && !outcome.untested.is_empty();
         let is_accepted = outcome.is_confirmed() && outcome.result() == JobResult::NotTested;
-        if is_excused || outcome.is_skipped() || lacks_only_lines || is_accepted {
-            Verdict::Skipped
-        } else {
+        if !(is_excused || outcome.is_skipped() || lacks_only_lines || is_accepted) {
             outcome.result().verdict()
+        } else if outcome.now.unconfirmed.is_some() {
+            Verdict::Inconclusive
+        } else {
+            Verdict::Skipped
         }
     }
 
@@ -323,11 +342,35 @@ impl JobOutcomes {
         })
     }
 
-    /// Returns the worst verdict of the jobs that count, if any do.
-    pub fn worst(&self) -> Option<Verdict> {
-        let verdicts = self.jobs.iter().map(|outcome| self.verdict_of(outcome));
-        verdicts
-            .filter(|verdict| *verdict != Verdict::Skipped)
-            .max()
+    /// Returns the result of a command that has these jobs and these runs. `job test` is asked for jobs, and has only
+    /// nothing to do if `--since` leaves none. The other commands are asked for runs.
+    pub fn verdict(&self, reports: &[FullReport]) -> Verdict {
+        let of_jobs = self
+            .jobs
+            .iter()
+            .filter_map(|outcome| self.counts_as(outcome));
+        if self.mode == JobTestMode::JobTest {
+            Verdict::combine(of_jobs.chain([Verdict::Passed]))
+        } else {
+            Verdict::combine(of_jobs.chain(reports.iter().filter_map(FullReport::counts_as)))
+        }
+    }
+
+    pub(super) fn counts_as(&self, outcome: &JobOutcome) -> Option<Verdict> {
+        Some(self.verdict_of(outcome)).filter(|verdict| *verdict != Verdict::Skipped)
+    }
+
+    /// Returns whether there are jobs, and each has its result without a further run.
+    pub fn are_all_decided(&self) -> bool {
+        !self.jobs.is_empty()
+            && self
+                .jobs
+                .iter()
+                .all(|outcome| self.is_decided(&outcome.job))
+    }
+
+    /// Returns what was found about the jobs, also without a run.
+    pub fn findings(&self) -> impl Iterator<Item = &RunFinding> {
+        self.jobs.iter().flat_map(|outcome| &outcome.now.findings)
     }
 }

@@ -5,9 +5,10 @@ use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use super::comparison::{Relation, got_as_far_as};
 use super::outcome::{ChangeSinceCommit, JobOutcome, JobResult};
 use super::trial::Evidence;
+use crate::accept::{Acceptance, ConcernKind};
 use crate::plural::counted;
 use crate::report::FullReport;
-use crate::report::text::details_of_job;
+use crate::report::text::{accepted_entries, details_of_job};
 
 impl JobOutcome {
     pub(super) fn cells(&self, with_reason: bool) -> Vec<String> {
@@ -20,6 +21,7 @@ impl JobOutcome {
             details.splice(0..0, stop.map(got_as_far_as));
         }
         details.splice(0..0, self.excuse().map(str::to_owned));
+        details.extend(accepted_entries(self.now.all(RunFindingKind::Accepted)));
 
         let mut runs = Vec::from_iter(self.now.runs.iter().map(|run| short_name(run)));
         runs.dedup();
@@ -36,7 +38,9 @@ impl JobOutcome {
 
     /// Returns why it has not passed.
     pub(super) fn reason(&self) -> Option<&RunFinding> {
-        self.now.reason.as_ref().or(self.about_change().next())
+        let now = &self.now;
+        let reason = now.reason.as_ref().or(self.about_change().next());
+        reason.or(now.unconfirmed.as_ref())
     }
 
     /// Returns why it does not count for the exit code, or not all of its change does.
@@ -79,6 +83,7 @@ impl JobOutcome {
             }
             (Evidence::Works | Evidence::Unproven, _) => {}
             (Evidence::Pending | Evidence::NotRun, _) => return vec!["not run".to_owned()],
+            (Evidence::Abandoned, _) => return vec!["did not run to its end".to_owned()],
             (_, Some(cause)) => {
                 return Vec::from_iter(cause.places.first().map(ToString::to_string));
             }
@@ -93,12 +98,16 @@ impl JobOutcome {
             ),
             count => details.push(format!("with {}", counted(count, "stand-in"))),
         }
-        if now
-            .reason
-            .as_ref()
-            .is_some_and(|reason| reason.kind == RunFindingKind::Unproven)
-        {
-            details.push("no program ran to its end".to_owned());
+        for entry in now.all(RunFindingKind::Unproven).filter_map(Acceptance::of) {
+            match entry.kind {
+                ConcernKind::Unfinished => details.push("no program ran to its end".to_owned()),
+                ConcernKind::Mock => details.push("with a mock".to_owned()),
+                _ => {}
+            }
+        }
+        details.dedup();
+        if now.unconfirmed.is_some() {
+            details.push("not confirmed".to_owned());
         }
         if now.all(RunFindingKind::Warning).next().is_some() {
             details.push("see the warnings".to_owned());
@@ -122,10 +131,15 @@ impl JobOutcome {
         let untested = self
             .about_change()
             .filter(|part| *part != reason && (self.now.has_started || part.remedy.is_some()));
+        // A job that has not started has its stand-ins among the possible causes.
+        let unproven = self.now.all(RunFindingKind::Unproven);
+        let unproven = unproven.filter(|other| *other != reason && !self.now.has_failed());
         let others = other_problems
             .take(max / 2)
+            .chain(unproven.take(max))
             .chain(comparison)
-            .chain(untested.take(max));
+            .chain(untested.take(max))
+            .chain(self.now.all(RunFindingKind::Advice).take(1));
         lines.extend(others.map(|other| format!("    {other}")));
         lines
     }

@@ -84,7 +84,11 @@ fn runs(ending: &str) -> Vec<FullReport> {
             (observed.first_stand_ins, observed.last_stand_ins) = (1, 1);
             start(
                 Passed,
-                vec![Assumption::Program("a".to_owned()).finding("web.hcl:1")],
+                Vec::from_iter(Assumption::Program("a".to_owned()).stand_in(
+                    "web",
+                    "web.hcl:1",
+                    &[],
+                )),
             )
         }
         "registered" => start(
@@ -289,7 +293,7 @@ fn each_result_is_the_same_in_all_outputs_alone_and_beside_a_healthy_job() {
                 jobs.record(reports.last().unwrap());
             }
             for is_strict in [false, true] {
-                jobs.criteria.fails_on_untested = is_strict;
+                jobs.of_changes.fails_on_untested = is_strict;
                 let case =
                     format!("from {old:?} to {new:?}, alone: {is_alone}, strict: {is_strict}");
                 assert_outputs(&jobs, &reports, expected, &case);
@@ -300,8 +304,8 @@ fn each_result_is_the_same_in_all_outputs_alone_and_beside_a_healthy_job() {
 
 fn assert_outputs(jobs: &JobOutcomes, reports: &[FullReport], expected: Expected, case: &str) {
     let Expected(result, headline, level, verdicts) = expected;
-    let verdict = verdicts[usize::from(jobs.criteria.fails_on_untested)];
-    assert_eq!(jobs.worst().unwrap_or(Passed), verdict, "{case}");
+    let verdict = verdicts[usize::from(jobs.of_changes.fails_on_untested)];
+    assert_eq!(jobs.verdict(&[]), verdict, "{case}");
 
     let table = JobTestTable::new(jobs, reports).unwrap();
     let text = table.text(reports, false, |_, rows| rows.concat().join("|"));
@@ -322,7 +326,7 @@ fn assert_outputs(jobs: &JobOutcomes, reports: &[FullReport], expected: Expected
     );
 
     let runs = &Vec::from_iter(reports.iter().map(|run| (run, None)));
-    let page = index_page(runs, Some(&table.render(runs)));
+    let page = index_page(runs, Some(&table.render(runs)), verdict);
     assert!(page.contains(&format!("\"verdict\">{word}<")), "{case}");
     assert!(
         page.contains(&format!("<td>web</td><td>{result}</td>")),
@@ -364,7 +368,7 @@ fn a_fact_confirms_an_untested_change_but_no_failure_and_no_missing_run() {
     for &(old, new, Expected(.., [_, unconfirmed])) in CASES {
         let Some(old) = old else { continue };
         let mut jobs = outcomes(Some(old), new);
-        jobs.criteria.fails_on_untested = true;
+        jobs.of_changes.fails_on_untested = true;
         jobs.compare(&outcomes(None, old));
         for subject in jobs.jobs[0]
             .untested
@@ -373,7 +377,7 @@ fn a_fact_confirms_an_untested_change_but_no_failure_and_no_missing_run() {
             .flat_map(|part| part.finding.subjects)
         {
             if let RunFindingSubject::Fact(fact) = subject {
-                jobs.criteria.facts.push(fact);
+                jobs.of_changes.facts.push(fact);
             }
         }
         jobs.compare(&outcomes(None, old));
@@ -382,11 +386,7 @@ fn a_fact_confirms_an_untested_change_but_no_failure_and_no_missing_run() {
             Inconclusive if !is_cut_short => Passed,
             other => other,
         };
-        assert_eq!(
-            jobs.worst().unwrap_or(Passed),
-            expected,
-            "from {old} to {new}"
-        );
+        assert_eq!(jobs.verdict(&[]), expected, "from {old} to {new}");
     }
 }
 
@@ -394,7 +394,7 @@ fn a_fact_confirms_an_untested_change_but_no_failure_and_no_missing_run() {
 fn only_fail_on_untested_offers_a_fact_and_the_row_says_how_far_a_job_got() {
     for is_strict in [false, true] {
         let mut jobs = outcomes(Some("secret"), "secret");
-        jobs.criteria.fails_on_untested = is_strict;
+        jobs.of_changes.fails_on_untested = is_strict;
         jobs.compare(&JobOutcomes::default());
         let reports = runs("secret");
         let table = JobTestTable::new(&jobs, &reports).unwrap();
@@ -452,8 +452,8 @@ fn the_old_version_runs_again_only_if_its_start_does_not_decide() {
 
 #[test]
 fn the_headline_is_not_green_while_a_run_is_missing() {
-    let (jobs, mut reports) = (outcomes(None, "works"), runs("works"));
-    reports.push(Report::not_started(&Scenario::new("leader-failover", ""), 1, "", None).into());
+    let (mut jobs, reports) = (outcomes(None, "works"), runs("works"));
+    jobs.record_missing_run();
     assert_eq!(
         JobTestTable::new(&jobs, &reports).unwrap().headline().0,
         Inconclusive

@@ -5,9 +5,11 @@ use std::sync::Arc;
 
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 
-use crate::job::adapt::{JobCoverage, STAND_INS, TASK_WORKS};
+use crate::accept::{self, Criteria};
+use crate::job::adapt::{JobCoverage, STAND_INS};
 use crate::job::observed::{JobSymptom, ObservedJob, signature};
 use crate::job::stage::{JobStages, TaskStage};
+use crate::job_test::diagnosis::reporting::attach_entry;
 use crate::report::{FullReport, Verdict, assumptions};
 use crate::scenario::JOB_START;
 
@@ -22,6 +24,8 @@ pub(super) enum Evidence {
     Unproven,
     /// One of its runs did not take place.
     NotRun,
+    /// It has stopped at a failure that the user has accepted.
+    Abandoned,
     /// A run was cut short, or this machine was too busy.
     Inconclusive,
     /// It does not start, maybe because of a substitute.
@@ -41,6 +45,8 @@ pub(super) struct Trial {
     /// What these runs have found about it.
     pub(super) findings: Vec<RunFinding>,
     pub(super) observed: ObservedJob,
+    /// Why it does not pass with `--strict` or `--require-requests`.
+    pub(super) unconfirmed: Option<RunFinding>,
     /// Whether this version has come up in any run.
     pub(super) has_started: bool,
     /// How much of it these runs have tested.
@@ -48,6 +54,23 @@ pub(super) struct Trial {
 }
 
 impl Trial {
+    /// Like [`Self::rejected`], unless the user has accepted that.
+    pub(super) fn invalid(mut reason: RunFinding, criteria: &Criteria) -> Self {
+        attach_entry(&mut reason);
+        if criteria.accept(&mut reason) {
+            let abandoned = reason.jobs().map(accept::abandoned);
+            return Self {
+                evidence: Evidence::Abandoned,
+                findings: abandoned.chain([reason.clone()]).collect(),
+                ..Self::default()
+            };
+        }
+        Self {
+            findings: accept::advice(std::slice::from_ref(&reason)),
+            ..Self::rejected(reason)
+        }
+    }
+
     pub(super) fn rejected(reason: RunFinding) -> Self {
         let remedy = reason.remedy.as_deref().unwrap_or_default();
         let error = reason.text.strip_suffix(remedy).unwrap_or(&reason.text);
@@ -75,24 +98,25 @@ impl Trial {
             runs: vec![Arc::clone(run)],
             findings: findings.cloned().collect(),
             observed: run.observed.get(job).cloned().unwrap_or_default(),
+            unconfirmed: run
+                .all(RunFindingKind::Unconfirmed)
+                .find(|found| found.jobs().all(|other| other == job))
+                .cloned(),
             ..Self::default()
         };
         let is_start = run.scenario == JOB_START;
         if run.not_run {
             trial.evidence = Evidence::NotRun;
+        } else if run.has_abandoned(job) {
+            trial.evidence = Evidence::Abandoned;
+            trial.reason = trial.first(RunFindingKind::Unproven);
         } else if run.has_passed(job) {
-            let unproven = trial.all(RunFindingKind::Unproven).find(|_| is_start);
-            let reason = unproven.or(trial.stand_ins().next()).cloned();
-            trial.evidence = if reason.is_some() {
+            trial.reason = trial.first(RunFindingKind::Unproven);
+            trial.evidence = if trial.reason.is_some() {
                 Evidence::Unproven
             } else {
                 Evidence::Works
             };
-            // A job that is not tested is not assumed to work.
-            trial.reason = reason.map(|reason| RunFinding {
-                text: reason.text.replacen(TASK_WORKS, "", 1),
-                ..reason
-            });
             trial.has_started = !(is_start && trial.observed.has_next);
         } else {
             let of_run = run
@@ -145,6 +169,7 @@ impl Trial {
             std::mem::swap(self, &mut other);
         }
         self.has_started |= other.has_started;
+        self.unconfirmed = self.unconfirmed.take().or(other.unconfirmed);
         self.coverage.add(other.coverage);
         if self.evidence <= Evidence::Unproven {
             self.runs.extend(other.runs);
@@ -160,8 +185,14 @@ impl Trial {
         self.findings.iter().filter(move |found| found.kind == kind)
     }
 
+    fn first(&self, kind: RunFindingKind) -> Option<RunFinding> {
+        self.all(kind).next().cloned()
+    }
+
+    /// Returns the tasks whose programs did not run, also if the user has accepted that.
     pub(super) fn stand_ins(&self) -> impl Iterator<Item = &RunFinding> {
-        self.all(RunFindingKind::Assumed)
+        self.findings
+            .iter()
             .filter(|found| assumptions::topic(found) == Some(STAND_INS))
     }
 
@@ -184,7 +215,7 @@ impl Trial {
 
     /// Returns whether it has not passed the run that starts it.
     pub(super) fn has_failed_to_start(&self) -> bool {
-        self.evidence >= Evidence::Inconclusive && self.runs.iter().any(|run| run.starts_jobs())
+        self.evidence >= Evidence::Abandoned && self.runs.iter().any(|run| run.starts_jobs())
     }
 
     /// Returns whether it has stopped, and has not only lost requests or data.

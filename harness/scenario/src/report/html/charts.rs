@@ -50,7 +50,7 @@ fn counts(scale: Scale, series: &RequestSeries) -> String {
         }
     }
     let inside = format!("<path class=\"ok\" d=\"{ok}\"/><path class=\"failed\" d=\"{failed}\"/>");
-    // The label has no totals. The measurements have them, and tell the requests that were lost to stops from the others.
+    // The label has no totals. The measurements have them.
     let failures = if failed.is_empty() {
         ""
     } else {

@@ -11,11 +11,12 @@ use crate::report::FullReport;
 
 pub(super) fn head(report: &FullReport) -> String {
     let mut html = format!(
-        "<header class=\"hero {verdict}\">\n<p class=\"verdict\">{verdict}</p>\n<h1>{}</h1>\n\
+        "<header class=\"hero {verdict}\">\n<p class=\"verdict\">{word}</p>\n<h1>{}</h1>\n\
          <p class=\"lead\">{}</p>\n",
         escaped(&report.title()),
         escaped_with_code(&report.description),
         verdict = report.verdict,
+        word = report.word(),
     );
     html.push_str(&banners(report));
     if let Some(reason) = &report.reason {
@@ -32,12 +33,17 @@ pub(super) fn head(report: &FullReport) -> String {
     for (kind, class, label) in [
         (RunFindingKind::Problem, "why", "Also"),
         (RunFindingKind::Advice, "why skipped", "Advice"),
+        (RunFindingKind::Accepted, "why skipped", "Accepted"),
+        (RunFindingKind::Abandoned, "why skipped", "Not tested"),
+        (RunFindingKind::Unproven, "why inconclusive", "Not tested"),
         (RunFindingKind::Doubt, "why inconclusive", "Warning"),
         (RunFindingKind::Warning, "why inconclusive", "Warning"),
         (RunFindingKind::Assumed, "why inconclusive", "Assumed"),
     ] {
         for finding in report.all(kind) {
-            html.push_str(&labelled(class, label, &finding.text));
+            if Some(&finding.text) != report.reason.as_ref() {
+                html.push_str(&labelled(class, label, &finding.text));
+            }
         }
     }
     if let Some(tested) = report.tested() {

@@ -7,7 +7,8 @@ use rehearse_nomad::finding::RunFindingKind;
 
 use super::tables::{list, section};
 use super::{escaped_with_code, format_ms, page};
-use crate::report::{FullReport, Verdict, combined_verdict, outages, verdict_counts};
+use crate::report::text::accepted_entries;
+use crate::report::{FullReport, Verdict, distinct, outages, verdict_counts};
 
 /// The result of `job test`, which the page shows in place of the list of runs.
 pub struct JobTableHtml {
@@ -18,21 +19,31 @@ pub struct JobTableHtml {
     pub(crate) html: String,
 }
 
-/// Returns a page for several runs, each with the address of its own page if it has one.
+/// Returns a page for several runs, each with the address of its own page if it has one. `verdict` is
+/// the result of the command.
 #[must_use]
-pub fn index_page(runs: &[(&FullReport, Option<String>)], jobs: Option<&JobTableHtml>) -> String {
+pub fn index_page(
+    runs: &[(&FullReport, Option<String>)],
+    jobs: Option<&JobTableHtml>,
+    verdict: Verdict,
+) -> String {
     let reports = runs.iter().map(|(report, _)| *report);
-    let verdict = combined_verdict(runs.iter().map(|(full, _)| *full));
     let tally = verdict_counts(reports.clone());
     let simulated = runs.iter().any(|(report, _)| report.engine.simulated);
     let tally = jobs.map_or(tally, |table| table.tally.clone());
-    let (verdict, word, lead) = match jobs.map(|table| table.headline.clone()) {
-        None | Some((Verdict::Passed, ..)) => (verdict, verdict.to_string(), tally.clone()),
-        Some((verdict, word, subject)) => {
+    let headline = jobs.map(|table| table.headline.clone());
+    let (verdict, word, mut lead) = match headline {
+        Some((of_jobs, word, subject)) if of_jobs > Verdict::Passed && of_jobs >= verdict => {
             let lead = format!("{word}: {}<br>{tally}", escaped_with_code(&subject));
-            (verdict, word.to_owned(), lead)
+            (of_jobs, word, lead)
         }
+        // What did not run is not grey, like that which was left out.
+        _ if verdict == Verdict::Skipped => (Verdict::Inconclusive, verdict.word(), tally.clone()),
+        _ => (verdict, verdict.word(), tally.clone()),
     };
+    if let Some(accepted) = accepted_entries(distinct(RunFindingKind::Accepted, reports.clone())) {
+        lead += &format!("<br>{}", escaped_with_code(&accepted));
+    }
     let title = jobs.map_or("Rehearsal".to_owned(), |table| {
         format!("Rehearsal of {}", table.title)
     });
@@ -54,9 +65,9 @@ pub fn index_page(runs: &[(&FullReport, Option<String>)], jobs: Option<&JobTable
     body.push_str(&crate::report::scheduler::broken_rules(reports.clone()));
     body.push_str(&crate::report::scheduler::accepted_actions(reports.clone()));
     body.push_str("<section class=\"runs\">\n");
-    // Failed and inconclusive runs come first.
+    // Those that count against the result come first.
     let mut runs: Vec<_> = runs.iter().collect();
-    runs.sort_by_key(|(report, _)| Reverse(report.verdict.max(Verdict::Skipped)));
+    runs.sort_by_key(|(report, _)| Reverse(report.counts_as().unwrap_or(Verdict::Passed)));
     for (report, address) in runs {
         body.push_str(&card(report, address.as_deref()));
     }
@@ -94,7 +105,7 @@ fn card(report: &FullReport, address: Option<&str>) -> String {
         arch => format!(" · {arch}"),
     };
     format!(
-        "<{tag} class=\"card run {verdict}\"{link}><span class=\"pill\">{verdict}</span>\
+        "<{tag} class=\"card run {verdict}\"{link}><span class=\"pill\">{word}</span>\
          <b>{}</b><span class=\"took\">{}</span><span class=\"on\">{}{} · seed {}</span>{why}\
          </{tag}>\n",
         escaped(&report.title()),
@@ -103,5 +114,6 @@ fn card(report: &FullReport, address: Option<&str>) -> String {
         escaped(&arch),
         report.seed,
         verdict = report.verdict,
+        word = report.word(),
     )
 }

@@ -39,6 +39,7 @@ const LABELS: [(&str, &str); 19] = [
     ("replacing_most", "most instances replaced at once"),
     ("requests_answered", "requests answered"),
     ("requests_lost", "requests lost"),
+    // Only stored reports have it.
     ("requests_lost_to_stops", "requests lost to stops"),
 ];
 

@@ -349,10 +349,10 @@ fn the_first_page_shows_what_other_jobs_have_lost() {
     let mut full = crate::report::FullReport::from(report());
     full.findings
         .push(RunFindingKind::OtherJobs.with("1 of 2 lost an allocation"));
-    assert!(!index::index_page(&[(&full, None)], None).contains("Other people"));
+    assert!(!index::index_page(&[(&full, None)], None, full.verdict).contains("Other people"));
     full.findings
         .push(RunFindingKind::OtherJobs.with("`<db>` lost 1 allocation"));
-    let html = index::index_page(&[(&full, None)], None);
+    let html = index::index_page(&[(&full, None)], None, full.verdict);
     assert!(
         html.contains("<code>&lt;db&gt;</code> lost 1 allocation"),
         "{html}"

@@ -301,7 +301,7 @@ async fn a_slow_disk_only_explains_failures_caused_by_time() {
             seen: diagnosis::RunObservations::default(),
             load,
         };
-        let (judged, reason) = recording.judge(&mut notes);
+        let (judged, reason) = recording.judge(&crate::accept::Criteria::default(), &mut notes);
         assert_eq!(judged, verdict);
         // A result that stays has the problem in its notes.
         let is_noted = notes.iter().any(|note| note.text.contains("disk was slow"));
@@ -691,54 +691,37 @@ async fn a_load_finds_its_instances_although_a_server_is_behind() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_request_lost_at_a_stopping_instance_is_counted_separately() {
-    let defects = Defects {
-        service_fails_after: Some(10),
-        failing_instances_are_stopping: true,
-        ..Defects::default()
-    };
-    let target = fake(defects).await;
-    let steps = vec![submit(), start(load()), hold(UNTIL_ANSWERED), Step::StopAll];
-    let report = run_on(&target, steps).await;
-    assert!(
-        measured(&report, "requests_lost_to_stops") >= 1.0,
-        "{report:?}"
-    );
-    // This must fail because no instance is left, not because of a request to an instance that is being
-    // stopped.
-    assert!(
-        reason(&report).contains("had no healthy instance"),
-        "{report:?}"
-    );
-    assert!(
-        !reason(&report).contains("of the requests to"),
-        "{report:?}"
-    );
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_stop_that_stale_lists_lack_explains_only_the_requests_after_it() {
-    for (requests_before_stop, are_lost) in [(0, false), (40, true)] {
+async fn a_request_lost_at_a_stopping_instance_is_lost_until_that_is_accepted() {
+    let entry = crate::accept::ConcernKind::LostRequests.of("whoami");
+    for (accepted, verdict) in [(vec![], Verdict::Failed), (vec![entry], Verdict::Passed)] {
         let defects = Defects {
             service_fails_after: Some(10),
             failing_instances_are_stopping: true,
-            requests_before_stop,
-            stop_is_hidden: Some(2),
             ..Defects::default()
         };
         let target = fake(defects).await;
-        let stop_shows = wait_for_answer("stop-shows");
-        let steps = vec![submit(), start(load()), stop_shows, Step::StopAll];
-        let report = run_on(&target, steps).await;
-        assert!(
-            are_lost || measured(&report, "requests_lost_to_stops") >= 1.0,
-            "{report:?}"
-        );
-        assert_eq!(
-            reason(&report).contains("of the requests to"),
-            are_lost,
-            "{report:?}"
-        );
+        let none_lost = Step::Measure {
+            name: "requests_lost".to_owned(),
+            at_most: Some(0.0),
+            at_least: None,
+        };
+        let mut scenario = Scenario::new("test", "");
+        scenario.steps = vec![
+            submit(),
+            start(load()),
+            hold(UNTIL_ANSWERED),
+            Step::StopAll,
+            none_lost,
+        ];
+        let mut request = RunRequest::default();
+        request.test.load = Some(HostProblems::default());
+        request.criteria.accepted = accepted;
+
+        let report = run_with(&scenario, &target, request).await;
+        assert_eq!(report.verdict, verdict, "{report:?}");
+        assert!(measured(&report, "requests_lost") >= 1.0, "{report:?}");
+        let notes = report.notes.concat();
+        assert!(notes.contains("whoami:lost-requests`"), "{notes}");
     }
 }
 

@@ -10,7 +10,7 @@ use crate::context::{self, Context};
 
 /// The options that say nothing about the user's cluster or jobs. A new option is not among them by accident.
 const NEUTRAL: &str = "engine target time-scale pull releases release-key subnet timeout seed repeat jobs keep strict \
-                       report format quiet verbose yes";
+                       accept report format quiet verbose yes";
 
 /// Returns whether this is `tour`, or `run` of built-in scenarios, and nothing describes the user's cluster or jobs.
 pub fn is_demonstration(context: &Context, runs: &[ScenarioRun]) -> bool {

@@ -46,10 +46,9 @@ pub struct MatrixArgs {
 enum Command {
     /// Run the cells on this machine, one after the other.
     ///
-    /// Exit code: 0 if all passed, 30 if a scenario failed, 31 if one was inconclusive, was skipped or needed an
-    /// assumption.
+    /// Each is a `rehearse run`, with `--strict` on real Nomad. The worst result counts.
     Run(MatrixRunArgs),
-    /// Merge the reports of cells that ran elsewhere. A missing cell is a failure.
+    /// Merge the reports of cells that ran elsewhere. A missing cell is inconclusive.
     Merge(MatrixReportArgs),
 }
 
@@ -105,8 +104,8 @@ pub async fn run(args: &MatrixArgs, context: &Context) -> Result<ExitCode, Failu
         }
         Some(Command::Run(args)) => return run_cells(args, plans, context).await,
         Some(Command::Merge(MatrixReportArgs { report })) => {
-            runs::prepare_folder(report)?;
-            let verdict = finish(&plans, report, Verdict::Failed, context)?;
+            let _lock = runs::prepare_folder(report)?;
+            let verdict = finish(&plans, report, context)?;
             return Ok(verdict.exit_code().into());
         }
         None if args.gitlab => output::json(&matrix::gitlab::pipeline(&plans, &options)),
@@ -152,7 +151,7 @@ async fn run_cells(
     }
     plans.retain(|plan| args.cells.is_empty() || args.cells.contains(&plan.cell.name));
     let reports = &args.folder.report;
-    runs::prepare_folder(reports)?;
+    let _lock = runs::prepare_folder(reports)?;
     for plan in &mut plans {
         plan.options.extend_from_slice(&args.options);
         plan.forget_results(reports)?;
@@ -167,20 +166,15 @@ async fn run_cells(
         has_machine_problem |= status.code() == Some(Exit::MachineProblem as i32);
     }
 
-    let verdict = finish(&plans, reports, Verdict::Inconclusive, context)?;
+    let verdict = finish(&plans, reports, context)?;
     if verdict == Verdict::Inconclusive && has_machine_problem {
         return Ok(Exit::MachineProblem.into());
     }
     Ok(verdict.exit_code().into())
 }
 
-fn finish(
-    plans: &[CellPlan],
-    reports: &Path,
-    if_missing: Verdict,
-    context: &Context,
-) -> Result<Verdict, Failure> {
-    let matrix = matrix::merge::merge(plans, reports, if_missing)?;
+fn finish(plans: &[CellPlan], reports: &Path, context: &Context) -> Result<Verdict, Failure> {
+    let matrix = matrix::merge::merge(plans, reports)?;
     match context.format {
         OutputFormat::Json => output::json(&matrix),
         OutputFormat::Text => output::text(&matrix.text(output::table)),

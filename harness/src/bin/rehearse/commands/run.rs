@@ -13,6 +13,7 @@ use nomad_harness::runs::{self, ClusterSource, Reporter, RunOptions, ScenarioRun
 use rehearse_cluster::process::RuntimeChoice;
 use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
+use rehearse_scenario::job_test::takes_jobs;
 use rehearse_scenario::runner::UserAgentConfig;
 use rehearse_scenario::scenario::{JOB_TEMPLATE, Scenario, built_in};
 
@@ -35,8 +36,8 @@ use crate::{app, signals};
 ///
 /// Every run writes a directory with the page `report.html`, `result.json` and `timeline.json`, and
 /// the agents' logs if it did not pass. `index.html`, `results.json`, `junit.xml` and `summary.md`
-/// cover all runs. Exit code: 0 if all that ran passed, 30 if one failed, 31 if there is no clear
-/// result or all were skipped.
+/// cover all runs. Exit code: 30 if something went wrong, else 31 if something that you named did not
+/// run, ran as a stand-in, or could not be judged. Without names, what cannot run is left out.
 #[derive(clap::Args)]
 pub struct RunArgs {
     #[command(flatten)]
@@ -82,8 +83,7 @@ pub struct RunArgs {
     /// If a run does not pass, stop there and keep the cluster and its jobs.
     #[arg(long = "keep", alias = "keep-failed")]
     keep_failed: bool,
-    /// Exit with 31 if a scenario was skipped, the agents were simulated, a job needs an assumption, or
-    /// `--from` may not come up on AWS.
+    /// Exit with 31 if there is an assumption about production that no `--fact` confirms.
     #[arg(long, value_parser = clap::builder::FalseyValueParser::new())]
     pub strict: bool,
     /// Exit with 31 if a service with an HTTP check got only its health checks, and no `--request` or `--check`.
@@ -122,9 +122,9 @@ pub async fn run(mut args: RunArgs, context: &Context) -> Result<ExitCode, Failu
     }
     let live = args.target.is_some_and(Where::is_live);
     let dry_run = args.list || ((live || args.fleet.fleet) && !args.attach.yes);
-    if !dry_run {
-        runs::prepare_folder(&args.report)?;
-    }
+    let _lock = (!dry_run)
+        .then(|| runs::prepare_folder(&args.report))
+        .transpose()?;
     if args.list {
         lists::print_scenarios(&args.which.read()?, context.format);
         return Ok(ExitCode::SUCCESS);
@@ -135,7 +135,7 @@ pub async fn run(mut args: RunArgs, context: &Context) -> Result<ExitCode, Failu
     let mut jobs_under_test = read_jobs(&args, &mut scenarios, live, context)?;
     check_effects(&args, &scenarios, context)?;
     let first_seed = args.seed.unwrap_or_else(runs::random_seed);
-    let mut runs = repeated(&scenarios, args.repeat, first_seed);
+    let mut runs = repeated(&scenarios, &args, first_seed);
     if let Some(jobs) = &jobs_under_test
         && jobs.mode.is_app()
     {
@@ -218,6 +218,12 @@ fn read_jobs(
     // This writes variables, which must not stay on a cluster of the user.
     jobs_under_test.changes_templates = !exists && has(JOB_TEMPLATE);
     add_client_upgrade(scenarios);
+    if context.invocation.is_typed("job")
+        && !scenarios.iter().any(|(_, scenario)| takes_jobs(scenario))
+    {
+        let problem = "`--job` has no effect here: none of these scenarios has a sample service that your jobs could replace";
+        return Err(Failure::input(problem).hint("rehearse job test DIR"));
+    }
     Ok(Some(jobs_under_test))
 }
 
@@ -251,13 +257,16 @@ fn add_client_upgrade(scenarios: &mut Vec<(String, Scenario)>) {
     }
 }
 
-/// Returns so many runs of each scenario, each time with the next seed.
-fn repeated(scenarios: &[(String, Scenario)], times: u64, first_seed: u64) -> Vec<ScenarioRun> {
+/// Returns the runs of each scenario, each time with the next seed.
+fn repeated(scenarios: &[(String, Scenario)], args: &RunArgs, first_seed: u64) -> Vec<ScenarioRun> {
     let mut runs = Vec::new();
-    for repetition in 0..times {
+    for repetition in 0..args.repeat {
         let seed = first_seed.wrapping_add(repetition);
         for (argument, scenario) in scenarios {
-            runs.push(ScenarioRun::alone(scenario.clone(), argument.clone(), seed));
+            runs.push(ScenarioRun {
+                is_default: args.which.is_all(),
+                ..ScenarioRun::alone(scenario.clone(), argument.clone(), seed)
+            });
         }
     }
     runs
@@ -354,7 +363,8 @@ async fn spread(
         [("--seed", first_seed), ("--repeat", args.repeat)],
     );
     let scenarios = runs.len() / usize::try_from(args.repeat).unwrap_or(1).max(1);
-    command.extend(runs.iter().take(scenarios).map(|run| run.argument.clone()));
+    let named = runs.iter().take(scenarios).filter(|run| !run.is_default);
+    command.extend(named.map(|run| run.argument.clone()));
     let spread = FleetRuns {
         command,
         runs,
@@ -385,7 +395,8 @@ async fn run_here(
         ..TerminalPrinter::new(context.format, args.steps)
     };
     let secrets = nomad_harness::job_test::add_job_secrets(context.secrets(), jobs_under_test);
-    let reporter = Reporter::open(&args.report, &runs, secrets, terminal);
+    let reporter =
+        Reporter::open(&args.report, &runs, secrets, terminal).judging_by(context.criteria());
     let interrupt = signals::interrupt();
     let (mut clusters, agent_files) = match prepare(args, &runs, context).await {
         Ok(prepared) => prepared,
@@ -424,7 +435,7 @@ async fn run_here(
     };
     let outcome = app::run_and_compare(&options, runs, terminal).await;
     let code = args.fleet.finish(reporter, outcome, context)?;
-    if jobs_under_test.is_some_and(JobsUnderTest::has_refused) {
+    if code != ExitCode::SUCCESS && jobs_under_test.is_some_and(JobsUnderTest::has_refused) {
         return Ok(Exit::WrongInput.into());
     }
     Ok(code)

@@ -15,6 +15,7 @@ use rehearse_cluster::local::{ClusterRequest, JobNetwork, LocalCluster};
 use rehearse_first_boot::from_terraform::ConfigurationCoverage;
 use rehearse_nomad::spec::{Adoption, Role};
 use rehearse_nomad::target::{AgentInfo, EngineInfo, Target as _};
+use rehearse_scenario::report::Verdict;
 use serde::Serialize;
 
 use crate::command_line::demonstration::is_demonstration;
@@ -26,7 +27,7 @@ use crate::options::jobs::JobArgs;
 use crate::options::names;
 use crate::options::upgrade::{check_region, read_snapshot};
 use crate::print::output::{self, OutputFormat};
-use crate::print::terminal::{TerminalPrinter, strict_exit};
+use crate::print::terminal::TerminalPrinter;
 
 const HOW_TO_OPEN: &str =
     "the network of tasks is closed; `up --allow-host HOST` or `--job-network open` opens it";
@@ -55,7 +56,7 @@ pub struct UpArgs {
     /// If the cluster does not come up, keep its containers, to look at their logs.
     #[arg(long)]
     keep: bool,
-    /// Exit with 31 if the agents are simulated, a job needs an assumption, or `--from` may not come up on AWS.
+    /// Exit with 31 if there is an assumption about production that no `--fact` confirms.
     #[arg(long, value_parser = FalseyValueParser::new())]
     strict: bool,
     /// Print each setting that differs from the configuration of `--from`, and each change to a job.
@@ -113,6 +114,7 @@ pub async fn run(mut args: UpArgs, context: &Context) -> Result<ExitCode, Failur
         .map(|dir| args.boot.terraform(dir, &args.cluster.network))
         .transpose()?;
     let mut jobs = args.jobs.read()?;
+    jobs.files.given.criteria = context.criteria();
     jobs.files.check_for(&request, &[]).await?;
     if terraform.is_none() {
         jobs.files.add_companions(&mut request);
@@ -134,15 +136,13 @@ pub async fn run(mut args: UpArgs, context: &Context) -> Result<ExitCode, Failur
     if is_closed && has_tasks {
         output::message(HOW_TO_OPEN);
     }
-    let mut weaknesses = Vec::from_iter(started.weakness());
-    if jobs.iter().any(|job| !job.assumptions.is_empty()) {
-        weaknesses.push(deploy::ASSUMED.to_owned());
-    }
-    Ok(strict_exit(
-        deploy::exit_code(&jobs),
-        &weaknesses,
-        args.strict,
-    ))
+
+    let findings = jobs.iter().flat_map(|job| &job.findings);
+    output::each_message(deploy::note_on_unused(&context.criteria(), findings).as_slice());
+    let of_jobs = jobs.iter().map(JobStartOutcome::verdict);
+    Ok(Verdict::combine(of_jobs.chain([Verdict::Passed]))
+        .exit_code()
+        .into())
 }
 
 fn report(

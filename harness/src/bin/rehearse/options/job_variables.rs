@@ -7,6 +7,7 @@ use nomad_harness::deploy::read_values;
 use nomad_harness::failure::Failure;
 use nomad_harness::from::values::terraform_environment;
 use rehearse_jobspec::jobspec::Values;
+use rehearse_scenario::accept::Acceptance;
 use rehearse_scenario::job::adapt::NomadVariables;
 
 /// Options that set the variables of a job.
@@ -82,18 +83,16 @@ pub struct JobInputArgs {
     /// repeated.
     #[arg(long, value_name = "FACT")]
     fact: Vec<String>,
-    /// Reject jobs that would need a stand-in.
-    #[arg(long)]
-    real_only: bool,
+    /// Accept a known finding about a job or a scenario, e.g. `web:lost-requests`. The message names the entry. May
+    /// be repeated.
+    #[arg(long, value_name = "NAME:KIND")]
+    accept: Vec<Acceptance>,
 }
 
 impl JobInputArgs {
     pub fn inputs(&self, values: Values) -> Result<JobInputs, Failure> {
         let mut given = JobInputs {
             values,
-            no_stand_ins: self
-                .real_only
-                .then_some("`--real-only` allows no stand-ins"),
             terraform_environment: terraform_environment(),
             ..JobInputs::default()
         };

@@ -11,7 +11,7 @@ use clap::builder::FalseyValueParser;
 use indicatif::ProgressBar;
 use nomad_harness::failure::Failure;
 use nomad_harness::host::Printer;
-use nomad_harness::runs::{ONLY_CHECKS, Reporter, RunsSummary};
+use nomad_harness::runs::{Reporter, RunsSummary};
 use rehearse_cluster::progress::ProgressReporter;
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::target::Target;
@@ -198,8 +198,9 @@ fn log(held_back: &mut Option<Vec<String>>, kind: TimelineEventKind, line: Strin
 pub fn print_summary(summary: &RunsSummary, format: OutputFormat) {
     let reports = &summary.reports;
     let table = JobTestTable::new(&summary.jobs, reports);
-    let is_decided_without_run =
-        summary.jobs.worst() == Some(Verdict::Failed) || table.is_some() && reports.is_empty();
+    let is_decided_without_run = summary.verdict == Verdict::Failed
+        || summary.jobs.are_all_decided()
+        || table.is_some() && reports.is_empty();
     let nothing_ran = reports.iter().all(|report| report.not_run) && !is_decided_without_run;
     match format {
         OutputFormat::Json if summary.jobs.mode == JobTestMode::JobTest => {
@@ -276,29 +277,11 @@ pub fn finish(
 ) -> Result<ExitCode, Failure> {
     let summary = reporter.finish(&outcome);
     print_summary(&summary, context.format);
-    outcome?;
-    let is_strict = context.invocation.has("strict");
-    if summary.exit == Exit::Passed && summary.has(finding::RunFindingKind::OnlyChecks) {
-        if context.invocation.has("require-requests") {
-            output::message(&format!(
-                "error: `--require-requests` was given, and {ONLY_CHECKS}"
-            ));
-            return Ok(Exit::Inconclusive.into());
-        } else if is_strict {
-            output::message(&format!("warning: {ONLY_CHECKS}"));
-        }
+    // The error of a file that is refused has decided its job already, and the user may have accepted that.
+    if summary.exit != Exit::Passed || !summary.jobs.are_all_decided() {
+        outcome?;
     }
-    Ok(strict_exit(summary.exit, &summary.weaknesses(), is_strict))
-}
-
-/// Returns the exit code, and says why if `--strict` has changed it.
-pub fn strict_exit(exit: Exit, weaknesses: &[String], is_strict: bool) -> ExitCode {
-    if is_strict && exit == Exit::Passed && !weaknesses.is_empty() {
-        let why = weaknesses.join(", and ");
-        let why = format!("`--strict` was given, but {why}");
-        return output::failure(&Failure::not_passed(Exit::Inconclusive, why));
-    }
-    exit.into()
+    Ok(summary.exit.into())
 }
 
 #[cfg(test)]

@@ -156,9 +156,7 @@ pub(super) const REFUSED: &[Rule] = &[
     Rule {
         commands: &["up", "run"],
         when: |given| !given.has("job"),
-        options: These(&[
-            "nomad-var client-files host-volume acl-policy fact real-only skip-job render",
-        ]),
+        options: These(&["nomad-var client-files host-volume acl-policy fact skip-job render"]),
         why: "without `--job`",
     },
 ];

@@ -11,14 +11,14 @@ const WITHOUT_RULE: &[(&str, &str)] = &[
     ("up", "target timeout from snapshot keep strict job-network"),
     (
         "up",
-        "job job-var job-var-file real-only nomad-var host-volume acl-policy fact job-timeout",
+        "job job-var job-var-file accept nomad-var host-volume acl-policy fact job-timeout",
     ),
     ("up", AGENTS),
     ("up", PROGRAM),
     ("up", COMPANIONS),
     ("run", "var list yes seed repeat strict report fleet share"),
     ("run", "restart-engine-with allow-commands"),
-    ("run", "job job-var job-var-file real-only"),
+    ("run", "job job-var job-var-file accept"),
     (
         "run",
         "request request-header request-expect require-requests check aim",
@@ -41,7 +41,7 @@ const WITHOUT_RULE: &[(&str, &str)] = &[
     ),
     (
         "job run",
-        "cluster var var-file timeout nomad-var host-volume acl-policy fact real-only",
+        "cluster var var-file timeout nomad-var host-volume acl-policy fact accept",
     ),
     ("job run", "client-files"),
     ("job test", AGENTS),
@@ -51,7 +51,7 @@ const WITHOUT_RULE: &[(&str, &str)] = &[
     ("job test", "like"),
     (
         "job test",
-        "job-var job-var-file nomad-var client-files host-volume acl-policy fact real-only",
+        "job-var job-var-file nomad-var client-files host-volume acl-policy fact accept",
     ),
     (
         "job test",

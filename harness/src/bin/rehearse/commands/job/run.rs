@@ -6,14 +6,14 @@ use std::time::{Duration, Instant};
 
 use nomad_harness::deploy::launch::{self, JobCluster};
 use nomad_harness::deploy::{
-    self, FittedUserJob, FollowedJobResult, JobsToStart, UserJob, UserJobFiles, VariableRecipients,
-    exit_code,
+    self, FittedUserJob, FollowedJobResult, JobStartOutcome, JobsToStart, UserJob, UserJobFiles,
+    VariableRecipients, note_on_unused, verdict_with,
 };
 use nomad_harness::failure::Failure;
 use rehearse_nomad::client::DEFAULT_NAMESPACE;
 use rehearse_nomad::directory::AgentDirectory;
-use rehearse_nomad::exit::Exit;
 use rehearse_scenario::job::JobName;
+use rehearse_scenario::report::Verdict;
 use rehearse_scenario::scenario::duration_or_seconds;
 
 use crate::context::Context;
@@ -25,7 +25,7 @@ use crate::print::output;
 /// Succeeds when the deployment has, and the main tasks run. Without a deployment, the checks must
 /// pass, too. The tasks of a batch job must finish, and not be killed. If the same job is already
 /// registered, Nomad starts nothing, and the existing allocations decide. Exit code 30 if the
-/// deployment or an allocation fails, or cannot be placed, and 31 after `--timeout`.
+/// deployment or an allocation fails, or cannot be placed, and 31 after `--timeout` or with a stand-in.
 ///
 /// If the cluster does not offer what the job needs, e.g. the `docker` driver or Consul, a stand-in
 /// takes its place, and each difference is printed. The file is not changed.
@@ -74,7 +74,8 @@ pub async fn locate(
 
 /// Runs the command.
 pub async fn run(args: JobRunArgs, context: &Context) -> Result<ExitCode, Failure> {
-    let given = args.production.inputs(args.variables.values()?)?;
+    let mut given = args.production.inputs(args.variables.values()?)?;
+    given.criteria = context.criteria();
     let files = UserJobFiles {
         jobs: UserJob::read(&args.file, &given, VariableRecipients::at(&args.file))?,
         given,
@@ -95,23 +96,26 @@ pub async fn run(args: JobRunArgs, context: &Context) -> Result<ExitCode, Failur
         for outcome in &outcomes {
             output::text(&outcome.text(true));
         }
-        return Ok(exit_code(&outcomes).into());
+        let findings = outcomes.iter().flat_map(|job| &job.findings);
+        output::each_message(note_on_unused(&context.criteria(), findings).as_slice());
+        let verdict = Verdict::combine(outcomes.iter().map(JobStartOutcome::verdict));
+        return Ok(verdict.exit_code().into());
     }
     let site = JobCluster::look(&cluster, args.timeout, &output::progress).await?;
     let candidate = files.fitted(&site, &[]).await?.remove(0)?;
     for difference in candidate.fitted.changes.differences() {
         output::line(&format!("changed here: {difference}"));
     }
-    for finding in [candidate.warnings(), candidate.assumptions(&files.given)].concat() {
-        output::line(&finding.to_string());
+    for warning in candidate.warnings() {
+        output::line(&warning.to_string());
     }
     let began = Instant::now();
-    let exit = if candidate.mistakes().is_empty() {
+    let verdict = if candidate.mistakes().is_empty() {
         follow(&site, files.jobs[0].name(), &candidate, args.timeout).await?
     } else {
-        Exit::Failed
+        Verdict::Failed
     };
-    if exit != Exit::Passed
+    if verdict != Verdict::Passed
         && let Some((cause, details)) = candidate
             .explain(&site, &files.given, began.elapsed())
             .await
@@ -121,7 +125,13 @@ pub async fn run(args: JobRunArgs, context: &Context) -> Result<ExitCode, Failur
             output::line(&line);
         }
     }
-    Ok(exit.into())
+
+    let doubts = candidate.judged_doubts(&files.given);
+    for finding in &doubts {
+        output::line(&finding.to_string());
+    }
+    output::each_message(note_on_unused(&files.given.criteria, &doubts).as_slice());
+    Ok(verdict_with(verdict, &doubts).exit_code().into())
 }
 
 /// Registers a job, and prints what happens to it.
@@ -130,7 +140,7 @@ async fn follow(
     file: &str,
     candidate: &FittedUserJob,
     timeout: Duration,
-) -> Result<Exit, Failure> {
+) -> Result<Verdict, Failure> {
     let launched = launch::register(site, file, candidate).await?;
     let id = launched.name.label();
     let version = launched.job.version;
@@ -141,32 +151,24 @@ async fn follow(
     }
     if launched.reply.eval_id.is_empty() {
         output::text("registered: it runs on its schedule, or when it is dispatched");
-        return Ok(Exit::Passed);
+        return Ok(Verdict::Passed);
     }
     let ending = deploy::follow(&site.servers, &launched, timeout, &output::line).await;
     Ok(match ending {
-        FollowedJobResult::Succeeded => {
-            if !candidate.fitted.stand_ins.is_empty() {
-                let tasks = candidate.fitted.stand_ins.join("`, `");
-                output::line(&format!(
-                    "warning: `{tasks}` ran as stand-ins: this does not test their own programs"
-                ));
-            }
-            Exit::Passed
-        }
+        FollowedJobResult::Succeeded => Verdict::Passed,
         FollowedJobResult::WaitsForPromotion => {
             output::line(&format!(
                 "the canaries are healthy; to update the other instances: rehearse job promote {id}"
             ));
-            Exit::Passed
+            Verdict::Passed
         }
         FollowedJobResult::Failed { reason, .. } => {
             output::line(&format!("job `{id}`: failed: {reason}"));
-            Exit::Failed
+            Verdict::Failed
         }
         FollowedJobResult::Unknown(why) => {
             output::line(&why);
-            Exit::Inconclusive
+            Verdict::Inconclusive
         }
     })
 }

@@ -43,7 +43,7 @@ pub struct JobTestArgs {
     /// Seed for random choices; the same seed repeats them [default: random, printed].
     #[arg(long)]
     seed: Option<u64>,
-    /// Exit with 31 if a scenario was skipped, the agents were simulated, or a job needs an assumption.
+    /// Exit with 31 if there is an assumption about production that no `--fact` confirms.
     #[arg(long, value_parser = FalseyValueParser::new())]
     strict: bool,
     /// Allow `render` in `rehearse.hcl` to run its command on this machine.
@@ -85,7 +85,7 @@ fn as_paths(option: Arg) -> Arg {
 /// `rehearse.hcl` may have a mirror for `--real-packages`, so the value is that of `up`.
 /// Runs the command.
 pub async fn run(args: JobTestArgs, context: &Context) -> Result<ExitCode, Failure> {
-    runs::prepare_folder(&args.report)?;
+    let _lock = runs::prepare_folder(&args.report)?;
     let (mut watched, mut supporting_jobs, selection) =
         args.watched.read_for_test(&args.variables, context)?;
     let scenarios = selection.scenarios(&selection.parse()?, &[])?;
@@ -104,7 +104,8 @@ pub async fn run(args: JobTestArgs, context: &Context) -> Result<ExitCode, Failu
     let mut secrets = nomad_harness::job_test::add_job_secrets(context.secrets(), Some(&watched));
     supporting_jobs.add_secrets(&mut secrets);
     let mut jobs = watched.outcomes(&secrets);
-    jobs.criteria.fails_on_untested = args.fail_on == FailOn::Untested;
+    jobs.criteria = context.criteria();
+    jobs.of_changes.fails_on_untested = args.fail_on == FailOn::Untested;
     let nomad = expected_nomad(&request, &watched, context).await;
     let (version, reads_hcl1) = nomad.clone().unwrap_or((NEWEST, true));
     watched.add_changes_without_run(&version, reads_hcl1, &mut jobs);

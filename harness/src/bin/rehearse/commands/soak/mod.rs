@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use nomad_harness::failure::Failure;
 use nomad_harness::fleet::FleetRuns;
-use nomad_harness::runs::{self, Reporter, RunOptions, ScenarioRun, repeat_command};
+use nomad_harness::runs::{self, ReportLock, Reporter, RunOptions, ScenarioRun, repeat_command};
 use rehearse_cluster::engine::EngineKind;
 use rehearse_nomad::escape;
 use rehearse_plan::lists::quoted;
@@ -105,13 +105,14 @@ pub async fn run(args: SoakArgs, context: &Context) -> Result<ExitCode, Failure>
     let scripts: Vec<(u64, ScenarioSource)> = scripts.collect::<Result<_, Failure>>()?;
     let runs = runs(&scripts, &args.report)?;
     if args.fleet.fleet {
-        if args.yes {
-            save_schedules(&scripts, &runs, &args.report)?;
-        }
+        let saved = args
+            .yes
+            .then(|| save_schedules(&scripts, &runs, &args.report));
+        let _lock = saved.transpose()?;
         return spread(&args, runs, first, context).await;
     }
     let runs = args.fleet.part_of(runs);
-    save_schedules(&scripts, &runs, &args.report)?;
+    let _lock = save_schedules(&scripts, &runs, &args.report)?;
     let terminal = TerminalPrinter::new(context.format, args.steps);
     let reporter = Reporter::open(&args.report, &runs, context.secrets(), terminal);
     for run in &runs {
@@ -143,15 +144,15 @@ fn save_schedules(
     scripts: &[(u64, ScenarioSource)],
     runs: &[ScenarioRun],
     reports: &Path,
-) -> Result<(), Failure> {
-    runs::prepare_folder(reports)?;
+) -> Result<ReportLock, Failure> {
+    let lock = runs::prepare_folder(reports)?;
     for (seed, script) in scripts {
         if runs.iter().any(|run| run.seed == *seed) {
             let file = reports.join(&script.file);
             runner::write_whole(&file, &script.text).map_err(Failure::environment)?;
         }
     }
-    Ok(())
+    Ok(lock)
 }
 
 /// Distributes the soaks over the user's own Nomad cluster.
