@@ -30,6 +30,8 @@ pub mod finding;
 #[doc(hidden)]
 pub mod interrupt;
 #[doc(hidden)]
+pub mod inventory;
+#[doc(hidden)]
 pub mod journal;
 #[doc(hidden)]
 pub mod listing;

@@ -5,7 +5,6 @@
 
 mod allowed;
 mod clients;
-mod file;
 mod objects;
 mod omissions;
 mod original;
@@ -19,9 +18,8 @@ use rehearse_jobspec::config::keys::Key;
 use semver::Version;
 
 use self::clients::{CLIENTS_MAX, ChosenClients, ClientNeed};
-pub use self::file::NodeCapacity;
 use self::omissions::{Omission, Omissions, listed};
-pub use self::original::{NodeGroup, OriginalCluster, StoredText, TwinError};
+pub use self::original::{NodeGroup, OriginalCluster, StoredText};
 use self::settings::AgentCopy;
 use crate::client::Api;
 use crate::escape;

@@ -6,8 +6,8 @@ use futures::{StreamExt as _, stream};
 use serde_json::{Value, json};
 
 use super::allowed::Form;
-use super::file::Settings;
 use super::omissions::{Omission, Omissions};
+use super::original::Settings;
 use crate::client::{Api, ApiError, Query, segment};
 use crate::setting::SettingPath;
 

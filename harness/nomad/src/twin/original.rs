@@ -1,42 +1,21 @@
 //! A cluster as its inventory describes it.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::io::{self, Read as _};
 use std::path::Path;
 use std::sync::Arc;
 
 use semver::Version;
 use serde_json::Value;
 
-use super::file::{InventoryFile, NodeCapacity, Settings, StoredDetails};
 use super::objects::StoredObjects;
-use crate::escape;
+use crate::inventory::{
+    Configuration, InventoryDetails, InventoryError, NodeCapacity, StoredInventory,
+};
 use crate::secrets::MASK;
 use crate::setting::{REDACTED, SettingPath, UNKNOWN, is_checksum};
-use crate::spec::{Arch, Role};
+use crate::spec::{AgentName, Arch, Role};
 
-const FILE: &str = "inventory.json";
-/// Several times the size of an inventory of 5,000 nodes that all differ.
-const FILE_BYTES_MAX: u64 = 256 << 20;
-
-/// Why an inventory cannot be read.
-#[derive(Debug, thiserror::Error)]
-pub enum TwinError {
-    #[error("cannot read the inventory `{}`: {cause}", escape::line(.path))]
-    Unreadable { path: String, cause: io::Error },
-    /// The parser's own message may quote a value.
-    #[error(
-        "`{}` is not a file of `rehearse inventory` (see line {line}, column {column})",
-        escape::line(.path)
-    )]
-    Invalid {
-        path: String,
-        line: usize,
-        column: usize,
-    },
-    #[error("the inventory `{}` has no server", escape::line(.path))]
-    NoServer { path: String },
-}
+pub(super) type Settings = BTreeMap<String, Value>;
 
 /// What an inventory has of a text that the user chose.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -262,44 +241,24 @@ pub struct OriginalCluster {
 
 impl OriginalCluster {
     /// Reads the directory of an inventory, or its file.
-    pub fn read(path: &Path) -> Result<Self, TwinError> {
-        let source = path.display().to_string();
-        let file = if path.is_file() {
-            path.to_owned()
-        } else {
-            path.join(FILE)
-        };
-        let text = read_limited(&file).map_err(|cause| TwinError::Unreadable {
-            path: file.display().to_string(),
-            cause,
-        })?;
-        Self::parse(&source, &text)
+    pub fn read(path: &Path) -> Result<Self, InventoryError> {
+        let stored = StoredInventory::read(path)?;
+        Ok(Self::of(&path.display().to_string(), stored))
     }
 
-    pub fn parse(source: &str, json: &str) -> Result<Self, TwinError> {
-        let path = source.to_owned();
-        let file: InventoryFile =
-            serde_json::from_str(json).map_err(|error| TwinError::Invalid {
-                path: path.clone(),
-                line: error.line(),
-                column: error.column(),
-            })?;
-        let original = Self::of(source, file);
-        if original.servers == 0 {
-            return Err(TwinError::NoServer { path });
-        }
-        Ok(original)
+    pub fn parse(source: &str, json: &str) -> Result<Self, InventoryError> {
+        Ok(Self::of(source, StoredInventory::parse(source, json)?))
     }
 
-    fn of(source: &str, file: InventoryFile) -> Self {
-        let details = file.inventory.unwrap_or_else(|| StoredDetails {
+    fn of(source: &str, file: StoredInventory) -> Self {
+        let details = file.details.unwrap_or_else(|| InventoryDetails {
             not_read: ["autopilot", "namespace", "node_pool", "scheduler"]
                 .map(|part| (part.to_owned(), String::new()))
                 .into(),
-            ..StoredDetails::default()
+            ..InventoryDetails::default()
         });
-        let main = file.configuration.by_agent();
-        let rest = details.machines.by_agent();
+        let main = by_agent(file.configuration);
+        let rest = by_agent(details.machines);
 
         let (mut servers, mut clients) = (Vec::new(), Vec::new());
         for stored in &file.agents {
@@ -307,7 +266,7 @@ impl OriginalCluster {
                 main: main.get(&stored.name).cloned(),
                 rest: rest.get(&stored.name).cloned(),
                 capacity: details.capacity.get(&stored.name).copied(),
-                arch: stored.arch.as_str().and_then(|arch| arch.parse().ok()),
+                arch: Some(stored.arch),
             };
             if stored.role == Role::Client || agent.is_client() {
                 clients.push(agent.clone());
@@ -376,18 +335,22 @@ fn parse_version(text: &str) -> Option<Version> {
     text.split('+').next()?.parse().ok()
 }
 
-fn read_limited(path: &Path) -> io::Result<String> {
-    let metadata = std::fs::metadata(path)?;
-    if !metadata.is_file() {
-        return Err(io::Error::other("it is not a regular file"));
+/// Returns the settings of each agent, under the keys of configuration files.
+fn by_agent(stored: Configuration) -> HashMap<AgentName, Arc<Settings>> {
+    // Thousands of groups may have the same keys.
+    let mut file_keys: HashMap<String, String> = HashMap::new();
+    let mut by_agent = HashMap::new();
+    for group in stored.agents {
+        let renamed = group.settings.into_iter().map(|(key, value)| {
+            let file_key = file_keys
+                .entry(key)
+                .or_insert_with_key(|key| SettingPath::parse(key).name().to_owned());
+            (file_key.clone(), value)
+        });
+        let settings = Arc::new(Settings::from_iter(renamed));
+        for name in group.names {
+            by_agent.insert(name, settings.clone());
+        }
     }
-    if metadata.len() > FILE_BYTES_MAX {
-        let limit = FILE_BYTES_MAX >> 20;
-        return Err(io::Error::other(format!("it is larger than {limit} MiB")));
-    }
-
-    let mut text = String::new();
-    let file = std::fs::File::open(path)?;
-    file.take(FILE_BYTES_MAX).read_to_string(&mut text)?;
-    Ok(text)
+    by_agent
 }

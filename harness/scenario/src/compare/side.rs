@@ -4,15 +4,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use rehearse_nomad::finding::RunFinding;
+use rehearse_nomad::inventory::{FILE, InventoryDetails, InventoryError, StoredInventory};
 use rehearse_nomad::measure::quantile;
 use rehearse_nomad::timeline::{Timeline, TimelineEventKind};
-use serde::Serialize;
 use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
 
-use crate::inventory;
-use crate::report::inventory::InventoryDetails;
+use crate::inventory::WITHOUT_RUN;
 use crate::report::scheduler::SchedulerReport;
 use crate::report::{FullReport, Report, SCHEMA, Verdict};
+use crate::scenario::Scenario;
 
 /// The runs on one side of a comparison.
 #[derive(Clone, Debug)]
@@ -69,6 +70,9 @@ pub enum SideError {
         /// The version of its format.
         found: u32,
     },
+    /// The file is an inventory, but no valid one.
+    #[error(transparent)]
+    Inventory(#[from] InventoryError),
     /// There is no report.
     #[error("no report of a run in `{}` (expected `result.json`, or directories that contain one)", path.display())]
     Empty { path: PathBuf },
@@ -103,7 +107,7 @@ impl ComparisonSide {
     }
 
     pub(super) fn dry_run(&self) -> Option<&Run> {
-        self.runs.get(inventory::WITHOUT_RUN)?.first()
+        self.runs.get(WITHOUT_RUN)?.first()
     }
 
     /// Returns the reports of all runs.
@@ -152,7 +156,7 @@ fn read_folder(path: &Path) -> Result<Vec<Run>, SideError> {
         }
     }
     // A dry run never takes the place of verdicts, but it may know the cluster's newer state.
-    let of_dry_run = path.join(inventory::FILE);
+    let of_dry_run = path.join(FILE);
     if of_dry_run.is_file() {
         let mut newer = read_file(&of_dry_run)?;
         newer.retain(|dry| {
@@ -164,10 +168,21 @@ fn read_folder(path: &Path) -> Result<Vec<Run>, SideError> {
     Ok(runs)
 }
 
+/// What tells an inventory from the report of a run, whatever its file is called.
+#[derive(Deserialize)]
+struct Heading {
+    scenario: String,
+}
+
 fn read_file(path: &Path) -> Result<Vec<Run>, SideError> {
     let text = read_text(path)?;
     let text = rehearse_hcl::without_mark(&text);
     let is_many = text.trim_start().starts_with('[');
+    if !is_many && parse_json::<Heading>(path, text)?.scenario == WITHOUT_RUN {
+        let stored = StoredInventory::parse(&path.display().to_string(), text)?;
+        return Ok(vec![Run::of_inventory(stored)]);
+    }
+
     let reports: Vec<FullReport> = if is_many {
         parse_json(path, text)?
     } else {
@@ -220,6 +235,37 @@ fn parse_json<T: DeserializeOwned>(path: &Path, text: &str) -> Result<T, SideErr
 }
 
 impl Run {
+    /// Returns a run that was asked for, and has left nothing.
+    fn without_result(scenario: &str) -> Self {
+        Self {
+            report: Report::not_started(&Scenario::new(scenario, ""), 0, "", None),
+            findings: Vec::new(),
+            inventory: None,
+            scheduler: SchedulerReport::default(),
+            timeline: None,
+        }
+    }
+
+    fn of_inventory(stored: StoredInventory) -> Self {
+        let empty = Self::without_result(WITHOUT_RUN);
+        let report = Report {
+            cluster: stored.cluster,
+            started_at: stored.started_at,
+            engine_label: stored.engine.label(),
+            engine: stored.engine,
+            agents: stored.agents,
+            configuration: Some(stored.configuration),
+            not_run: false,
+            ..empty.report
+        };
+        Self {
+            report,
+            findings: stored.findings,
+            inventory: stored.details,
+            ..empty
+        }
+    }
+
     pub(super) fn is_scheduler_soak(&self) -> bool {
         !self.scheduler.reached.is_empty()
     }

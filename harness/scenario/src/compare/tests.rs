@@ -290,7 +290,7 @@ fn only_verdicts_that_prove_something_agree() {
             .iter_mut()
             .flat_map(|side| side.runs.values_mut().flatten())
         {
-            run.inventory = Some(crate::report::inventory::InventoryDetails::default());
+            run.inventory = Some(rehearse_nomad::inventory::InventoryDetails::default());
         }
         compare(&sides, &Tolerances::default())
     };

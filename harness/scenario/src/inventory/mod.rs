@@ -12,16 +12,14 @@ mod target;
 use std::collections::BTreeMap;
 
 use rehearse_nomad::finding::RunFindingKind;
+use rehearse_nomad::inventory::InventoryDetails;
 use rehearse_nomad::readable::ClusterOutline;
 use serde_json::Value;
 
 pub use self::summary::InventorySummary;
-use crate::report::inventory::InventoryDetails;
 use crate::report::{AgentReport, Configuration, FullReport};
 
-/// The file in which an inventory is stored, as a report without steps.
-pub const FILE: &str = "inventory.json";
-/// The scenario of that report. No real one can have this name.
+/// An inventory is stored as a report without steps. This is its scenario: no real one can have that name.
 pub(crate) const WITHOUT_RUN: &str = "(inventory)";
 
 /// Values by their dotted paths.

@@ -5,10 +5,10 @@ use futures::{StreamExt as _, stream};
 use rehearse_nomad::agent_config;
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::client::{ReadOnlyApi, segment};
+use rehearse_nomad::inventory::{CountedNode, InventoryDetails, NodeCapacity, NodeGroupStates};
 use rehearse_nomad::readable::{AGENTS_AT_ONCE, ListedAgent, NodeId, ReadOnlyCluster};
 use rehearse_nomad::setting::ValueStorage;
 use rehearse_nomad::target::Target;
-use rehearse_nomad::twin::NodeCapacity;
 use serde_json::{Value, json};
 use tokio::sync::Semaphore;
 
@@ -16,8 +16,6 @@ use super::flatten::{flatten, of_machine};
 use super::target::ReadableTarget;
 use super::{Inventory, Settings};
 use crate::guard::FaultMark;
-use crate::report::inventory::InventoryDetails;
-use crate::report::node_states::{CountedNode, NodeGroupStates};
 use crate::report::{Answer, Configuration};
 
 /// Something that is stored in Raft.

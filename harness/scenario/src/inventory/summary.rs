@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use rehearse_nomad::finding::{RunFindingKind, RunFindingSubject};
+use rehearse_nomad::inventory::NodeGroupStates;
 use rehearse_nomad::readable::MachinesWithoutAgent;
 use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::EngineInfo;
@@ -12,7 +13,6 @@ use serde::Serialize;
 use crate::lists::first_few;
 use crate::plural::counted;
 use crate::report::FullReport;
-use crate::report::node_states::NodeGroupStates;
 
 /// How many entries of a list the text shows.
 const SHOWN_MAX: usize = 10;

@@ -5,12 +5,12 @@ use std::ops::{Deref, DerefMut};
 
 use rehearse_nomad::client::types::Evaluation;
 use rehearse_nomad::finding::{FileLocation, RunFinding, RunFindingKind};
+use rehearse_nomad::inventory::InventoryDetails;
 use serde::{Deserialize, Serialize};
 
 use super::scheduler::SchedulerReport;
 use super::{Report, StepReport, Verdict, notes};
 use crate::job::observed::ObservedJob;
-use crate::report::inventory::InventoryDetails;
 
 /// The content of `result.json`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

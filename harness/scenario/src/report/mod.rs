@@ -6,14 +6,11 @@
 
 pub(crate) mod allocations;
 pub(crate) mod assumptions;
-mod configuration;
 mod full;
 pub(crate) mod html;
-pub(crate) mod inventory;
 mod json;
 pub(crate) mod junit;
 pub(crate) mod markdown;
-pub(crate) mod node_states;
 pub(crate) mod notes;
 mod outages;
 pub(crate) mod scheduler;
@@ -27,14 +24,13 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use rehearse_nomad::measure::Measure;
-use rehearse_nomad::spec::{AgentName, Arch, Role};
+use rehearse_nomad::spec::Role;
 use rehearse_nomad::spent::TimeSpent;
-use rehearse_nomad::target::{AgentInfo, EngineInfo};
+use rehearse_nomad::target::EngineInfo;
 use serde::{Deserialize, Serialize};
 
 use crate::scenario::{RealIncident, Scenario};
 
-pub use configuration::{Answer, Configuration, Configured, NotRead, ranges};
 #[doc(hidden)]
 pub use full::{FullReport, distinct};
 #[doc(hidden)]
@@ -44,6 +40,9 @@ pub use json::to_json;
 pub use junit::junit_suite;
 #[doc(hidden)]
 pub use markdown::markdown_summary;
+pub use rehearse_nomad::inventory::{
+    AgentReport, Answer, Configuration, Configured, NotRead, ranges,
+};
 pub use text::live_line;
 #[doc(hidden)]
 pub use text::terminal_summary;
@@ -100,32 +99,6 @@ pub struct StepReport {
     pub started_ms: f64,
     /// How long it took.
     pub took_ms: f64,
-}
-
-/// An agent of the run's cluster.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct AgentReport {
-    /// Its name, e.g. `server-1`.
-    pub name: AgentName,
-    /// Server or client.
-    pub role: Role,
-    /// The architecture of its program.
-    pub arch: Arch,
-    /// Whether it was emulated. Then its times do not show how fast Nomad is.
-    pub emulated: bool,
-}
-
-impl AgentReport {
-    /// Converts the information about an agent.
-    #[must_use]
-    pub fn of(agent: &AgentInfo) -> Self {
-        Self {
-            name: agent.name.clone(),
-            role: agent.role,
-            arch: agent.arch,
-            emulated: agent.emulated,
-        }
-    }
 }
 
 /// The result of a run.

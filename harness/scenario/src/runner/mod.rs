@@ -170,6 +170,7 @@ pub async fn store_inventory(
     let recorder = TimelineRecorder::hiding(secrets, None);
     let scenario = Scenario::new(inventory::WITHOUT_RUN, "how the cluster is set up");
     let mut report = FullReport::from(Report {
+        schema: rehearse_nomad::inventory::SCHEMA,
         reason: Some("the cluster was only read".to_owned()),
         cluster: outline.name.clone(),
         engine: outline.engine.clone(),
@@ -179,7 +180,7 @@ pub async fn store_inventory(
     });
     inventory.add_to(&mut report);
     let report = finish(report, (&recorder, &[]), None, None).await;
-    let file = reports.join(inventory::FILE);
+    let file = reports.join(rehearse_nomad::inventory::FILE);
     write_whole(&file, &crate::report::to_json(&report))?;
     Ok(inventory::InventorySummary::of(&report, &file))
 }

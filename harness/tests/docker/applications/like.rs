@@ -1,5 +1,6 @@
 //! `job test --like`: the inventory decides whether production would place a job.
 
+use rehearse_nomad::spec::Arch;
 use serde_json::json;
 
 use super::assert_line;
@@ -16,14 +17,17 @@ const IN_EU: Change = ("update {", "datacenters = [\"eu\"]\n  update {");
 
 /// Writes the inventory of a large group in `us` and a small one in `eu`.
 fn write_inventory(sandbox: &Sandbox) {
-    let mut agents = vec![json!({ "name": "server", "role": "server" })];
-    agents.extend(["a", "b", "c"].map(|name| json!({ "name": name, "role": "client" })));
+    let agent = |name: &str, role: &str| json!({ "name": name, "role": role, "arch": Arch::host(), "emulated": false });
+    let mut agents = vec![agent("server", "server")];
+    agents.extend(["a", "b", "c"].map(|name| agent(name, "client")));
     let inventory = json!({
         "agents": agents,
-        "engine": { "version": "1.11.3" },
+        "schema": 1, "cluster": "prod", "started_at": "",
+        "engine": { "kind": "nomad", "version": "1.11.3", "simulated": false },
         "configuration": { "agents": [
-            { "names": ["a", "b"], "settings": { "datacenter": "us" } },
-            { "names": ["c"], "settings": { "datacenter": "eu", "client.memory_total_mb": 1000 } },
+            { "role": "server", "names": ["server"], "settings": {} },
+            { "role": "client", "names": ["a", "b"], "settings": { "datacenter": "us" } },
+            { "role": "client", "names": ["c"], "settings": { "datacenter": "eu", "client.memory_total_mb": 1000 } },
         ] },
     });
     let folder = sandbox.folder.path().join("prod");

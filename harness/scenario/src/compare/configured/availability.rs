@@ -1,6 +1,7 @@
 //! Finds the groups in which no node can take work, and the machines without an agent. A tolerance for sizes accepts
 //! neither, so they have their own keys: `ready.POOL.CLASS` and `no_agent.GROUP`.
 
+use rehearse_nomad::inventory::{NodeGroupStates, NodeStateCounts};
 use rehearse_nomad::readable::MachinesWithoutAgent;
 
 use super::cluster::ComparedCluster;
@@ -8,7 +9,6 @@ use super::pair::Pair;
 use crate::compare::outcome::{Area, Kind, Row};
 use crate::lists::{first_few, quoted};
 use crate::plural::counted;
-use crate::report::node_states::{NodeGroupStates, NodeStateCounts};
 
 const READY: &str = "ready";
 const NO_AGENT: &str = "no_agent";

@@ -6,6 +6,7 @@ use std::rc::Rc;
 use rehearse_hcl::duration;
 use rehearse_nomad::agent_config::{format_duration, is_reported};
 use rehearse_nomad::finding::{RunFindingKind, RunFindingSubject};
+use rehearse_nomad::inventory::{InventoryDetails, InventoryFormat};
 use rehearse_nomad::secrets::MASK;
 use rehearse_nomad::setting::{REDACTED, SettingPath, UNKNOWN, as_text};
 use rehearse_nomad::spec::Role;
@@ -13,7 +14,6 @@ use serde_json::Value;
 
 use crate::compare::side::{Run, is_live};
 use crate::inventory::flatten::PRESENT;
-use crate::report::inventory::{InventoryDetails, InventoryFormat};
 use crate::report::{Configuration, Report};
 
 /// The API has these in nanoseconds.

@@ -46,8 +46,10 @@ fn inventory() -> Value {
     let size = json!({ "cpu_mhz": 9000, "memory_mb": 17000, "reserved_cpu_mhz": 0, "reserved_memory_mb": 1000 });
 
     let mut file = json!({
-        "agents": [{ "name": "server", "role": "server" }],
-        "engine": { "version": "1.11.3" },
+        "agents": [{ "name": "server", "role": "server", "arch": "amd64", "emulated": false }],
+        "schema": 1, "cluster": "prod", "started_at": "",
+        "engine": { "kind": "nomad", "version": "1.11.3", "simulated": false },
+        "configuration": { "not_read": [{ "agent": "server", "why": "no route" }] },
         "inventory": {
             "cluster": { "namespace.default": "present", "namespace.shop": "present" },
             "not_read": {},
@@ -56,16 +58,16 @@ fn inventory() -> Value {
     for (names, main) in names.iter().zip(main) {
         json::push(
             &mut file["configuration"]["agents"],
-            json!({ "names": names, "settings": main }),
+            json!({ "role": "client", "names": names, "settings": main }),
         );
         json::push(
             &mut file["inventory"]["machines"]["agents"],
-            json!({ "names": names, "settings": node }),
+            json!({ "role": "client", "names": names, "settings": node }),
         );
         for name in names.as_array().unwrap() {
             json::push(
                 &mut file["agents"],
-                json!({ "name": name, "role": "client" }),
+                json!({ "name": name, "role": "client", "arch": "amd64", "emulated": false }),
             );
             file["inventory"]["capacity"][name.as_str().unwrap()] = size.clone();
         }
@@ -214,7 +216,11 @@ fn what_the_inventory_lacks_stays_an_assumption() {
     let mut incomplete = inventory();
     json::push(
         &mut incomplete["agents"],
-        json!({ "name": "unread", "role": "client" }),
+        json!({ "name": "unread", "role": "client", "arch": "amd64", "emulated": false }),
+    );
+    json::push(
+        &mut incomplete["configuration"]["not_read"],
+        json!({ "agent": "unread", "why": "no route" }),
     );
     let job = fitted("\"eu\"", "\"asia\"", &cluster(&incomplete));
     assert_only_objection(&job, &["assumes that", "`asia`"]);

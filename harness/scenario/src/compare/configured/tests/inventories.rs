@@ -10,6 +10,7 @@ use rehearse_jobspec::config::keys::Key;
 use rehearse_nomad::agent_config::{originals, parse_agent_self};
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::finding::{self, RunFindingSubject};
+use rehearse_nomad::inventory::{InventoryDetails, InventoryFormat};
 use rehearse_nomad::setting::{SettingPath, ValueStorage};
 use rehearse_nomad::spec::{Adopted, AgentName, Role, Substitution};
 use serde_json::{Value, json};
@@ -19,7 +20,6 @@ use crate::compare::side::{ComparisonSide, Run};
 use crate::compare::{Comparison, ComparisonOutcome, Gate, Tolerances};
 use crate::inventory::WITHOUT_RUN;
 use crate::inventory::flatten::{flatten, of_machine};
-use crate::report::inventory::{InventoryDetails, InventoryFormat};
 use crate::report::{Configuration, Verdict};
 
 pub(super) const LIVE: &str = "aws";

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use rehearse_nomad::exit::Exit;
+use rehearse_nomad::inventory::InventoryFormat;
 use rehearse_nomad::setting::ValueStorage::{Checksums, Plain};
 use rehearse_nomad::setting::{ValueStorage, as_checksum};
 use serde_json::{Value, json};
@@ -12,7 +13,6 @@ use super::inventories::{
 };
 use crate::compare::outcome::Kind;
 use crate::compare::{ComparisonOutcome, Gate};
-use crate::report::inventory::InventoryFormat;
 
 const PAIRS: [[ValueStorage; 2]; 4] = [
     [Plain, Plain],

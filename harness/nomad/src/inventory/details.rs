@@ -2,18 +2,16 @@
 
 use std::collections::BTreeMap;
 
-use rehearse_nomad::readable::MachinesWithoutAgent;
-use rehearse_nomad::spec::AgentName;
-use rehearse_nomad::twin::NodeCapacity;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::Configuration;
-use super::node_states::NodeGroupStates;
+use super::{Configuration, NodeGroupStates};
+use crate::readable::MachinesWithoutAgent;
+use crate::spec::AgentName;
 
 /// The part of an inventory that the released [`Configuration`] has no place for.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(crate) struct InventoryDetails {
+pub struct InventoryDetails {
     #[serde(default = "InventoryFormat::first")]
     pub format: InventoryFormat,
     pub cluster: BTreeMap<String, Value>,
@@ -38,7 +36,7 @@ pub(crate) struct InventoryDetails {
 /// The format version of an inventory. It says which keys the inventory has, so that a key that it never stored does
 /// not count as not set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(crate) struct InventoryFormat(u32);
+pub struct InventoryFormat(u32);
 
 impl InventoryFormat {
     pub const LATEST: Self = Self(2);
@@ -51,5 +49,29 @@ impl InventoryFormat {
 impl Default for InventoryFormat {
     fn default() -> Self {
         Self::LATEST
+    }
+}
+
+/// What the scheduler knows of a node's size. Machines of one type differ a little, so it is never compared.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct NodeCapacity {
+    pub(crate) cpu_mhz: u64,
+    pub(crate) memory_mb: u64,
+    pub(crate) reserved_cpu_mhz: u64,
+    pub(crate) reserved_memory_mb: u64,
+}
+
+impl NodeCapacity {
+    /// Reads a response of `node/ID`.
+    #[must_use]
+    pub fn of(node: &Value) -> Option<Self> {
+        let cpu = |part: &str| node[part]["Cpu"]["CpuShares"].as_u64();
+        let memory = |part: &str| node[part]["Memory"]["MemoryMB"].as_u64();
+        Some(Self {
+            cpu_mhz: cpu("NodeResources").filter(|mhz| *mhz > 0)?,
+            memory_mb: memory("NodeResources").filter(|mb| *mb > 0)?,
+            reserved_cpu_mhz: cpu("ReservedResources").unwrap_or(0),
+            reserved_memory_mb: memory("ReservedResources").unwrap_or(0),
+        })
     }
 }

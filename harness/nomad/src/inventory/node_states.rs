@@ -3,16 +3,15 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use rehearse_nomad::readable::DownNode;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::lists::joined;
+use crate::readable::DownNode;
 
 /// Whether a node can take work, or why not.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum NodeAvailability {
+enum NodeAvailability {
     Ready,
     WithoutResources,
     Ineligible,
@@ -56,7 +55,7 @@ fn offers_no(node: &Value, resource: &str, field: &str) -> bool {
 }
 
 /// A node, as far as it is counted.
-pub(crate) struct CountedNode {
+pub struct CountedNode {
     group: String,
     state: NodeAvailability,
 }
@@ -80,7 +79,8 @@ impl CountedNode {
     }
 }
 
-fn group_name(pool: &str, class: &str) -> String {
+/// Returns `POOL` or `POOL.CLASS`.
+pub fn group_name(pool: &str, class: &str) -> String {
     // Before 1.6, there are no node pools.
     let pool = if pool.is_empty() { "default" } else { pool };
     if class.is_empty() {
@@ -90,7 +90,7 @@ fn group_name(pool: &str, class: &str) -> String {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct NodeStateCounts(BTreeMap<NodeAvailability, u32>);
+pub struct NodeStateCounts(BTreeMap<NodeAvailability, u32>);
 
 impl NodeStateCounts {
     pub fn total(&self) -> usize {
@@ -121,12 +121,12 @@ impl fmt::Display for NodeStateCounts {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let counts = self.0.iter();
         let texts = counts.map(|(state, count)| format!("{count} {}", state.words()));
-        f.write_str(&joined(texts))
+        f.write_str(&Vec::from_iter(texts).join(", "))
     }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct NodeGroupStates {
+pub struct NodeGroupStates {
     /// `POOL` or `POOL.CLASS`.
     pub group: String,
     pub states: NodeStateCounts,

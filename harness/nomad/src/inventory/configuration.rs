@@ -3,9 +3,10 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use rehearse_nomad::spec::{AgentName, Role};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+
+use crate::spec::{AgentName, Role};
 
 /// The agents' configuration, with the keys of Nomad's configuration files. It contains no secrets, and no
 /// settings that differ for each agent, e.g. names.

@@ -1,0 +1,181 @@
+//! The one reader of `inventory.json`. It rejects a file that does not account for each of its agents, because a
+//! comparison would find no difference in what is missing.
+
+use std::collections::BTreeSet;
+use std::io::{self, Read as _};
+use std::path::Path;
+
+use serde::Deserialize;
+
+use super::{AgentReport, Configuration, InventoryDetails};
+use crate::escape;
+use crate::finding::RunFinding;
+use crate::spec::{AgentName, Role};
+use crate::target::EngineInfo;
+
+/// The file in which an inventory is stored.
+pub const FILE: &str = "inventory.json";
+/// The version of that file's format. It is increased when a field is removed or changes its meaning.
+pub const SCHEMA: u32 = 1;
+/// Several times the size of an inventory of 5,000 nodes that all differ.
+const FILE_BYTES_MAX: u64 = 256 << 20;
+
+/// Why an inventory cannot be read.
+#[derive(Debug, thiserror::Error)]
+pub enum InventoryError {
+    #[error("cannot read the inventory `{}`: {cause}", escape::line(.path))]
+    Unreadable { path: String, cause: io::Error },
+    /// The parser's own message may quote a value.
+    #[error(
+        "`{}` is not a file of `rehearse inventory` (see line {line}, column {column})",
+        escape::line(.path)
+    )]
+    Invalid {
+        path: String,
+        line: usize,
+        column: usize,
+    },
+    #[error("`{}` has schema {found}; this program reads {SCHEMA}", escape::line(.path))]
+    Schema { path: String, found: u32 },
+    #[error("the inventory `{}` has no server", escape::line(.path))]
+    NoServer { path: String },
+    #[error(
+        "the inventory `{}` is damaged: only some of its parts have the agent `{}`",
+        escape::line(.path),
+        escape::line(.agent.as_str())
+    )]
+    Damaged { path: String, agent: AgentName },
+}
+
+/// An inventory that was read from its file.
+#[derive(Debug, Deserialize)]
+pub struct StoredInventory {
+    schema: u32,
+    pub cluster: String,
+    /// When it was taken, in RFC 3339.
+    pub started_at: String,
+    pub engine: EngineInfo,
+    pub agents: Vec<AgentReport>,
+    pub configuration: Configuration,
+    /// Simulated agents have none.
+    #[serde(rename = "inventory")]
+    pub details: Option<InventoryDetails>,
+    #[serde(default)]
+    pub findings: Vec<RunFinding>,
+}
+
+impl StoredInventory {
+    /// Reads the directory of an inventory, or its file.
+    pub fn read(path: &Path) -> Result<Self, InventoryError> {
+        let file = if path.is_file() {
+            path.to_owned()
+        } else {
+            path.join(FILE)
+        };
+        let text = read_limited(&file).map_err(|cause| InventoryError::Unreadable {
+            path: file.display().to_string(),
+            cause,
+        })?;
+        Self::parse(&path.display().to_string(), &text)
+    }
+
+    /// `source` is the inventory's name in errors.
+    pub fn parse(source: &str, json: &str) -> Result<Self, InventoryError> {
+        let path = source.to_owned();
+        let json = json.trim_start_matches('\u{feff}');
+        let stored: Self = serde_json::from_str(json).map_err(|error| InventoryError::Invalid {
+            path: path.clone(),
+            line: error.line(),
+            column: error.column(),
+        })?;
+
+        if stored.schema > SCHEMA {
+            let found = stored.schema;
+            return Err(InventoryError::Schema { path, found });
+        }
+        if stored.agents.iter().all(|agent| agent.role != Role::Server) {
+            return Err(InventoryError::NoServer { path });
+        }
+        if let Some(agent) = stored.unaccounted_agent().cloned() {
+            return Err(InventoryError::Damaged { path, agent });
+        }
+        Ok(stored)
+    }
+
+    /// Returns an agent that is not listed, or of which a part is neither stored nor known to be unread.
+    fn unaccounted_agent(&self) -> Option<&AgentName> {
+        let listed = BTreeSet::from_iter(self.agents.iter().map(|agent| &agent.name));
+        let configured = agents_in(&self.configuration);
+        if let Some(agent) = listed.symmetric_difference(&configured).next() {
+            return Some(agent);
+        }
+
+        let machines = agents_in(&self.details.as_ref()?.machines);
+        // A server has no node, so nothing is left of one whose configuration was not read.
+        let mut expected = listed.clone();
+        for unread in &self.configuration.not_read {
+            expected.remove(&unread.agent);
+        }
+        let unlisted = machines.difference(&listed);
+        unlisted
+            .chain(expected.difference(&machines))
+            .next()
+            .copied()
+    }
+}
+
+fn agents_in(part: &Configuration) -> BTreeSet<&AgentName> {
+    let read = part.agents.iter().flat_map(|group| &group.names);
+    read.chain(part.not_read.iter().map(|unread| &unread.agent))
+        .collect()
+}
+
+fn read_limited(path: &Path) -> io::Result<String> {
+    let metadata = std::fs::metadata(path)?;
+    if !metadata.is_file() {
+        return Err(io::Error::other("it is not a regular file"));
+    }
+    if metadata.len() > FILE_BYTES_MAX {
+        let limit = FILE_BYTES_MAX >> 20;
+        return Err(io::Error::other(format!("it is larger than {limit} MiB")));
+    }
+
+    let mut text = String::new();
+    let file = std::fs::File::open(path)?;
+    file.take(FILE_BYTES_MAX).read_to_string(&mut text)?;
+    Ok(text)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    #[test]
+    fn a_file_that_lacks_a_part_or_is_of_a_later_program_is_rejected() {
+        let text = include_str!("../../../tests/stored/5cc14e45/inventory.json");
+        StoredInventory::parse("prod", &format!("\u{feff}{text}")).unwrap();
+
+        for (pointer, value, expected) in [
+            ("/schema", json!(99), "has schema 99"),
+            ("/agents", json!([]), "has no server"),
+            ("/agents/1/name", json!("another"), "agent `another`"),
+            ("/configuration/agents", json!([]), "agent `client-1`"),
+            ("/inventory/machines/agents", json!([]), "agent `client-1`"),
+            ("/configuration", Value::Null, "is not a file of"),
+        ] {
+            let mut file: Value = serde_json::from_str(text).unwrap();
+            *file.pointer_mut(pointer).unwrap() = value;
+            let error = StoredInventory::parse("prod", &file.to_string()).unwrap_err();
+            assert!(error.to_string().contains(expected), "{pointer}: {error}");
+        }
+    }
+
+    #[test]
+    fn an_invalid_file_is_rejected_without_its_values() {
+        let error = StoredInventory::parse("prod", r#"{"agents": "HIDDEN"}"#).unwrap_err();
+        let expected = "`prod` is not a file of `rehearse inventory` (see line 1, column 19)";
+        assert_eq!(error.to_string(), expected);
+    }
+}
