@@ -13,6 +13,7 @@ use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::timeline::TimelineRecorder;
 use rehearse_plan::lists::{grouped, joined};
+use rehearse_scenario::compare::LastResults;
 use rehearse_scenario::job::JobTestMode;
 use rehearse_scenario::job_test::report::{JobOutcomes, JobTestTable};
 use rehearse_scenario::mutex::lock;
@@ -330,6 +331,11 @@ impl Reporter {
         reports: &[FullReport],
         jobs: &JobOutcomes,
     ) -> Result<(), runner::ReportFolderError> {
+        let planned = lock(&self.planned);
+        let scenarios = planned.iter().map(|run| run.scenario.name.as_str());
+        LastResults::record_runs(&self.folder, scenarios, reports)?;
+        drop(planned);
+
         let table = JobTestTable::new(jobs, reports);
         for (name, text) in FILES {
             runner::write_whole(

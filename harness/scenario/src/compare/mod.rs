@@ -21,6 +21,7 @@ mod defaults;
 pub mod drifts;
 mod html;
 mod known;
+mod last_results;
 pub mod matrix;
 mod order;
 mod outcome;
@@ -39,6 +40,8 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 pub use configured::TimerRow;
+#[doc(hidden)]
+pub use last_results::LastResults;
 #[doc(hidden)]
 pub use outcome::ComparisonOutcome;
 pub use released::{to_detailed_text, to_html, to_markdown, to_text};

@@ -43,6 +43,7 @@ use rehearse_nomad::target::{Capability, Target};
 use rehearse_nomad::timeline::{TimelineEventKind, TimelineListener, TimelineRecorder, millis};
 use rehearse_nomad::{finding, spent};
 
+use crate::compare::LastResults;
 use crate::inventory::{self, Inventory};
 use crate::job_test::diagnosis::{self, FailureWatcher, reporting};
 use crate::report::allocations::ReportedAllocation;
@@ -182,6 +183,7 @@ pub async fn store_inventory(
     let report = finish(report, (&recorder, &[]), None, None).await;
     let file = reports.join(rehearse_nomad::inventory::FILE);
     write_whole(&file, &crate::report::to_json(&report))?;
+    LastResults::record_inventory(reports)?;
     Ok(inventory::InventorySummary::of(&report, &file))
 }
 

@@ -16,6 +16,7 @@ use rehearse_live::attach::{
     TerraformDescription,
 };
 use rehearse_nomad::target::Target as _;
+use rehearse_scenario::compare::LastResults;
 use rehearse_terraform::workspace;
 use serde_json::{Value, json};
 
@@ -361,6 +362,10 @@ pub struct LiveRun<'a> {
 impl LiveRun<'_> {
     /// Runs scenarios one after the other, or shows what they would do.
     pub async fn run(self, runs: Vec<ScenarioRun>, context: &Context) -> Result<ExitCode, Failure> {
+        let stores_inventory = !self.attach.yes && context.invocation.is_typed("report");
+        if stores_inventory {
+            LastResults::begin_inventory(self.reports).map_err(Failure::environment)?;
+        }
         let (watched, mut request) = (self.request.watched, self.request);
         let (session, mut listing) = if self.target == Where::Aws {
             let mut attached = self.attach.discover(context).await?;
@@ -389,7 +394,7 @@ impl LiveRun<'_> {
         listing.add("safety", &session.safety_lines());
         let secrets = nomad_harness::job_test::add_job_secrets(context.secrets(), watched);
         if !self.attach.yes {
-            if context.invocation.is_typed("report") {
+            if stores_inventory {
                 let file = session.store_inventory(self.reports, secrets).await?;
                 listing.add("wrote", &[file.display().to_string()]);
             }

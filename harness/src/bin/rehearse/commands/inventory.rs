@@ -9,6 +9,7 @@ use rehearse_live::attach::ReadableCluster;
 use rehearse_nomad::directory::{AgentDirectory, MaybeStale};
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::setting::ValueStorage;
+use rehearse_scenario::compare::LastResults;
 use rehearse_scenario::inventory::Inventory;
 use rehearse_scenario::runner;
 
@@ -53,6 +54,7 @@ impl InventoryArgs {
 
 /// Runs the command.
 pub async fn run(args: InventoryArgs, context: &Context) -> Result<ExitCode, Failure> {
+    LastResults::begin_inventory(&args.report).map_err(Failure::environment)?;
     let operator = args.machines.operator(context);
     let inventory = match target(&args, context) {
         Where::Aws => {

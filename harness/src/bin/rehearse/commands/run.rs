@@ -13,6 +13,7 @@ use nomad_harness::runs::{self, ClusterSource, Reporter, RunOptions, ScenarioRun
 use rehearse_cluster::process::RuntimeChoice;
 use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
+use rehearse_scenario::compare::LastResults;
 use rehearse_scenario::runner::UserAgentConfig;
 use rehearse_scenario::scenario::{JOB_TEMPLATE, Scenario, built_in};
 
@@ -144,6 +145,10 @@ pub async fn run(mut args: RunArgs, context: &Context) -> Result<ExitCode, Failu
             return Ok(app::finish_without_run(jobs, &args.report, context));
         }
         runs = nomad_harness::job_test::plan_app(runs, jobs, live);
+    }
+    if !dry_run {
+        let names = runs.iter().map(|run| run.scenario.name.as_str());
+        LastResults::begin_runs(&args.report, names).map_err(Failure::environment)?;
     }
     if args.fleet.fleet {
         return spread(&args, runs, first_seed, context).await;

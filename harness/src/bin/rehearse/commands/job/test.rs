@@ -13,6 +13,8 @@ use rehearse_cluster::local::ClusterRequest;
 use rehearse_jobspec::jobspec::releases::NEWEST;
 use rehearse_nomad::escape;
 use rehearse_nomad::spec::Role;
+use rehearse_scenario::compare::LastResults;
+use rehearse_scenario::scenario::JOB_START;
 use semver::Version;
 
 use crate::command_line::repeat;
@@ -86,6 +88,8 @@ fn as_paths(option: Arg) -> Arg {
 /// Runs the command.
 pub async fn run(args: JobTestArgs, context: &Context) -> Result<ExitCode, Failure> {
     runs::prepare_folder(&args.report)?;
+    // The other scenarios depend on the jobs, which may be invalid.
+    LastResults::begin_runs(&args.report, [JOB_START]).map_err(Failure::environment)?;
     let (mut watched, mut supporting_jobs, selection) =
         args.watched.read_for_test(&args.variables, context)?;
     let scenarios = selection.scenarios(&selection.parse()?, &[])?;
