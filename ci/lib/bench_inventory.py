@@ -130,7 +130,7 @@ async def main() -> int:
     results = [
         await measure(cluster, "inventory --target nomad --report first", 0, 15),
         await measure(cluster, "inventory --target nomad --report second", 0, 15),
-        await measure(cluster, "compare first second --gate all", 0, 2),
+        await measure(cluster, "compare first second", 0, 2),
     ]
     # A listener whose backlog is full drops packets, as a security group does.
     with socket.create_server((HOST, 0), backlog=0) as full, socket.create_connection(full.getsockname()):

@@ -43,18 +43,18 @@ impl Results {
 /// Compares two runs, as `rehearse compare --gate` does.
 ///
 /// # Errors
-/// With the whole comparison, if they differ in what the gate covers, or if a verdict or a part of an
-/// inventory is missing.
+/// With the whole comparison, if a scenario has failed, if they differ in what the gate covers, or if a verdict or a
+/// part of an inventory is missing.
 pub fn compare(
     first: impl Into<Results>,
     second: impl Into<Results>,
     gate: Gate,
 ) -> Result<(), Failure> {
     let sides = [first.into().read()?, second.into().read()?];
-    let outcome = ComparisonOutcome::of(&sides, &Tolerances::default(), Some(gate));
+    let outcome = ComparisonOutcome::of(&sides, &Tolerances::default(), gate);
     let text = outcome.to_text();
     if outcome.exit() != Exit::Passed {
-        return Err(Failure::not_passed(Exit::Findings, text));
+        return Err(Failure::not_passed(outcome.exit(), text));
     }
     print(&text);
     Ok(())

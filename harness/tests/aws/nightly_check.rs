@@ -11,6 +11,8 @@ use crate::moto::rehearse;
 crate::tests! {
     a_group_may_scale_but_one_of_its_nodes_must_take_work: [],
     a_cluster_whose_nodes_nomad_has_forgotten_does_not_pass: [],
+    an_older_inventory_stays_but_does_not_pass_for_one_that_failed: [],
+    an_older_pass_does_not_stand_in_for_a_run_that_could_not_attach: [],
     a_node_that_is_down_counts_only_while_its_machine_runs: [],
     a_machine_must_get_an_agent_unless_it_boots_or_the_baseline_has_its_group_without_one: [],
     the_printed_block_accepts_the_parts_that_were_not_read_and_no_new_one: [],
@@ -60,22 +62,27 @@ impl Check {
         );
     }
 
-    async fn take(&self, report: &str) -> Output {
-        let output = rehearse(self.folder.path())
-            .args(["inventory", self.source, "--report", report])
+    async fn run(&self, words: &[&str], report: &str) -> Output {
+        rehearse(self.folder.path())
+            .args(words)
+            .args([self.source, "--report", report])
             .env("NOMAD_ADDR", self.nomad.address())
             .env("NOMAD_TOKEN", TOKEN)
             .env("AWS_ENDPOINT_URL", self.nomad.address())
             .output()
             .await
-            .unwrap();
+            .unwrap()
+    }
+
+    async fn take(&self, report: &str) -> Output {
+        let output = self.run(&["inventory"], report).await;
         assert!(matches!(output.status.code(), Some(0 | 31)), "{output:?}");
         output
     }
 
     async fn compare(&self, words: &str) -> Output {
         rehearse(self.folder.path())
-            .args(["compare", "--gate=all", "--tolerance=clients=free"])
+            .args(["compare", "--tolerance=clients=free"])
             .args(words.split_whitespace())
             .output()
             .await
@@ -153,7 +160,7 @@ async fn the_printed_block_accepts_the_parts_that_were_not_read_and_no_new_one()
     );
     let accepting =
         |key| format!("baseline tonight --tolerance {key} --tolerance not_read.namespace=free");
-    let first_line = "no differences in the inventories, apart from 4 accepted\n";
+    let first_line = "passed: no differences in the inventories, apart from 4 accepted\n";
     expect(&check.compare(&accepting(own_key)).await, 0, &[first_line]);
 
     deny(2, "agent/self");
@@ -202,6 +209,50 @@ async fn a_cluster_whose_nodes_nomad_has_forgotten_does_not_pass() {
         "drift: ready: 2 nodes",
     ];
     expect(&check.tonight().await, 40, &expected);
+}
+
+async fn an_older_inventory_stays_but_does_not_pass_for_one_that_failed() {
+    let check = Check::of(BY_ADDRESS).await;
+    check.take("baseline").await;
+    let file = check.folder.path().join("tonight/inventory.json");
+    // A dry run takes an inventory, too.
+    for words in [&["inventory"][..], &["run", "job-rollout"]] {
+        expect(&check.tonight().await, 0, &[]);
+        let older = std::fs::read(&file).unwrap();
+
+        check.nomad.replace(0, "nodes", 403, Value::Null);
+        expect(&check.run(words, "tonight").await, 2, &[]);
+        assert_eq!(std::fs::read(&file).unwrap(), older);
+        for sides in ["baseline tonight", "baseline tonight/inventory.json"] {
+            let expected = [
+                "inconclusive: nothing could be compared",
+                "has written none",
+            ];
+            expect(&check.compare(sides).await, 31, &expected);
+        }
+
+        let nodes = json!(check.nomad.world().nodes);
+        check.nomad.replace(0, "nodes", 200, nodes);
+    }
+}
+
+async fn an_older_pass_does_not_stand_in_for_a_run_that_could_not_attach() {
+    let check = Check::of(BY_ADDRESS).await;
+    let older = check.folder.path().join("live/job-rollout-0");
+    std::fs::create_dir_all(&older).unwrap();
+    let passed = include_str!("../stored/5cc14e45/result.json");
+    std::fs::write(older.join("result.json"), passed).unwrap();
+    expect(&check.compare("live/job-rollout-0 live").await, 0, &[]);
+
+    check.nomad.replace(0, "nodes", 403, Value::Null);
+    let refused = check.run(&["run", "job-rollout", "--yes"], "live").await;
+    expect(&refused, 2, &[]);
+    let missing = "has no verdict for job-rollout (not run)";
+    expect(
+        &check.compare("live/job-rollout-0 live").await,
+        31,
+        &[missing],
+    );
 }
 
 async fn a_node_that_is_down_counts_only_while_its_machine_runs() {

@@ -269,7 +269,7 @@ async fn reports_are_written_to_the_given_folder_and_can_be_compared() {
     let sides: Vec<_> = folders.iter().map(|path| path.to_str().unwrap()).collect();
     let compare = ["compare", sides[0], sides[1], "--details"];
     let text = sandbox.run_ok(&compare).await;
-    assert!(text.starts_with("the verdicts agree; no diff"), "{text}");
+    assert!(text.starts_with("passed: the verdicts agree"), "{text}");
     assert!(text.contains("SIMULATED"), "{text}");
 
     let silent = "a client that stops answering is down after";

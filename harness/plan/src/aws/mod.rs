@@ -64,6 +64,8 @@ pub use self::network::subnets::PossibleSubnet;
 #[doc(hidden)]
 pub use self::roles::other_programs::sets_up_nomad;
 pub use self::secrets::{add_secrets_of_user_data, names_a_secret};
+#[doc(hidden)]
+pub use self::text::not_downloaded;
 pub use self::user_data::agent_files::{AgentConfigEntry, MergedAgentConfig, UnparsedAgentFile};
 pub use self::user_data::downloads::image_downloads;
 #[doc(hidden)]

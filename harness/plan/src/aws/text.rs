@@ -105,7 +105,7 @@ fn region_names(cluster: &AwsCluster) -> BTreeSet<String> {
 }
 
 /// Returns a message about modules that are not downloaded yet, with the command for it.
-pub(super) fn not_downloaded(cluster: &AwsCluster) -> Option<String> {
+pub fn not_downloaded(cluster: &AwsCluster) -> Option<String> {
     let mut names: Vec<String> = cluster
         .unevaluated
         .iter()

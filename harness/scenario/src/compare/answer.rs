@@ -7,7 +7,7 @@ use std::path::{Component, Path, PathBuf};
 use super::outcome::{Area, ComparisonOutcome, Kind, Row};
 use super::runs::ScenarioRow;
 use super::table::is_conclusive;
-use super::verdict::Decision;
+use super::verdict::Gate;
 use crate::plural::counted;
 use crate::report::Verdict;
 
@@ -44,6 +44,11 @@ fn agreement(row: &ScenarioRow) -> Agreement {
 }
 
 impl ComparisonOutcome {
+    /// Returns the first line: the verdict and the answer.
+    pub(super) fn headline(&self) -> String {
+        format!("{}: {}", self.verdict(), self.answer())
+    }
+
     /// Returns the answer in one line, e.g. `all 15 verdicts agree; 3 differences`.
     pub(crate) fn answer(&self) -> String {
         let verdicts = self.about_verdicts();
@@ -71,15 +76,14 @@ impl ComparisonOutcome {
             excused.push(format!("{accepted} accepted"));
         }
         let mut answer = match (self.compared, self.settings) {
+            (0, 0) if self.scenarios.is_empty() => "nothing could be compared".to_owned(),
             (0, 0) => verdicts,
-            (0, _) if self.scenarios.is_empty() => match self.decision() {
-                Decision::VerdictsMissing => {
-                    format!("{verdicts}; {differences} in the inventories")
-                }
-                Decision::OnlySimulated => {
+            (0, _) if self.scenarios.is_empty() => match self.gate {
+                Gate::Verdicts => format!("{verdicts}; {differences} in the inventories"),
+                Gate::All if self.is_partly_simulated() => {
                     format!("a side is simulated; {differences} in the main settings")
                 }
-                _ => format!("{differences} in the inventories"),
+                Gate::All => format!("{differences} in the inventories"),
             },
             (0, _) => format!("{verdicts}; {differences} in the configuration"),
             _ => format!("{verdicts}; {differences}"),
@@ -108,11 +112,6 @@ impl ComparisonOutcome {
             Some(soaks) => format!("{soaks}; {answer}"),
             None => answer,
         }
-    }
-
-    /// Returns whether the verdicts of every scenario were compared on all sides.
-    pub(super) fn has_all_verdicts(&self) -> bool {
-        self.count(Agreement::Unproved) == 0
     }
 
     fn count(&self, wanted: Agreement) -> usize {

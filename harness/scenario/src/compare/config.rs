@@ -14,6 +14,7 @@ use super::configured::{BLOCKS, Reading};
 use super::defaults::default_of;
 use super::windows;
 pub use super::windows::{Span, Window};
+use crate::report::Verdict;
 
 /// An agent's configuration.
 #[derive(Clone, Debug, PartialEq)]
@@ -94,6 +95,15 @@ pub struct ConfigFileComparison {
 }
 
 impl ConfigFileComparison {
+    /// Returns the result. Without a key that was compared, nothing is proved.
+    #[must_use]
+    pub fn verdict(&self) -> Verdict {
+        let alike = (self.alike > 0).then_some(Verdict::Passed);
+        let unknown = self.not_executed.iter().map(|_| Verdict::Inconclusive);
+        let drifts = self.drifts().map(|_| Verdict::Failed);
+        Verdict::combine(alike.into_iter().chain(unknown).chain(drifts))
+    }
+
     /// Returns the differences that are drift.
     pub fn drifts(&self) -> impl Iterator<Item = &ConfigDifference> {
         self.differences
@@ -370,7 +380,7 @@ mod tests {
         predicted: a client that stops answering is down after 20 to 30 s on both sides
         predicted: a client that stopped answering together with the leader is down after 300 s on both sides
         drift: server.encrypt of server-1: set (server-1.hcl:1) here, not set there
-        2 keys match, 1 drift, 0 declared differences
+        failed: 2 keys match, 1 drift, 0 declared differences
         ");
     }
 

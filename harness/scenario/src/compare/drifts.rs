@@ -44,10 +44,7 @@ fn difference(found: &ConfigDifference) -> String {
 /// Returns the comparison as an HTML page. `sides` is a description of the two sides.
 #[must_use]
 pub fn to_html(outcome: &ConfigFileComparison, sides: &str) -> String {
-    let (class, verdict) = match outcome.drifts().next() {
-        None => ("passed", "no drift"),
-        Some(_) => ("failed", "drift"),
-    };
+    let verdict = outcome.verdict();
     let differences: String = outcome.differences.iter().map(difference_row).collect();
     let windows: String = outcome.windows.iter().map(window_row).collect();
     let left_out: String = not_compared(outcome)
@@ -55,7 +52,7 @@ pub fn to_html(outcome: &ConfigFileComparison, sides: &str) -> String {
         .collect();
     let head = ["", "here", "there", ""];
     let body = format!(
-        "<header class=\"hero {class}\">\n<p class=\"verdict\">{verdict}</p>\n<h1>Configurations</h1>\n\
+        "<header class=\"hero {verdict}\">\n<p class=\"verdict\">{verdict}</p>\n<h1>Configurations</h1>\n\
          <p class=\"lead\">{}</p>\n<p>{}</p>\n</header>\n{}{}<details class=\"card\" open>\n<summary>Not compared, or not executed</summary>\n\
          <ul>\n{left_out}</ul>\n</details>\n",
         escaped(&count_line(outcome)),
@@ -151,7 +148,8 @@ fn format_prediction(window: &Window) -> String {
 fn count_line(outcome: &ConfigFileComparison) -> String {
     let drifts = outcome.drifts().count();
     format!(
-        "{} keys match, {}, {} declared differences",
+        "{}: {} keys match, {}, {} declared differences",
+        outcome.verdict(),
         outcome.alike,
         counted(drifts, "drift"),
         outcome.differences.len() - drifts
@@ -188,6 +186,7 @@ mod tests {
     #[test]
     fn machines_that_were_not_executed_are_listed_separately() {
         let outcome = ConfigFileComparison {
+            alike: 1,
             not_compared: vec!["subnets: AWS alone has them".to_owned()],
             not_executed: vec!["`aws_instance.a`: its configuration is read off".to_owned()],
             ..ConfigFileComparison::default()
@@ -197,6 +196,7 @@ mod tests {
             text.contains("not executed: `aws_instance.a`: its configuration"),
             "{text}"
         );
+        assert!(text.contains("\ninconclusive: 1 keys match"), "{text}");
         assert!(!text.contains("not compared: `aws_instance.a`"), "{text}");
         assert!(to_html(&outcome, "").contains("<li>not executed: "));
         assert!(to_markdown(&outcome, "").contains("- not executed: "));

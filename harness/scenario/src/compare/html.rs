@@ -1,11 +1,9 @@
 //! Formats a comparison of runs as an HTML page, with a column for each side.
 
 use rehearse_nomad::escape::html as escaped;
-use rehearse_nomad::exit::Exit;
 
 use super::outcome::{ComparisonOutcome, Kind, Row};
 use super::table::{Cell, Mark, TableRow};
-use super::verdict::Decision;
 use crate::plural::counted;
 use crate::report::html::tables::{self, enclosed, folded, list, section};
 use crate::report::html::{escaped_with_code, page};
@@ -15,19 +13,14 @@ impl ComparisonOutcome {
     /// Returns the page.
     #[must_use]
     pub fn to_html(&self) -> String {
-        let class = match self.exit() {
-            Exit::Findings => "failed",
-            Exit::Passed if self.decision() != Decision::PassesInPart => "passed",
-            _ => "inconclusive",
-        };
+        let verdict = self.verdict();
         let mut answer = self.answer();
         if let Some(first) = answer.get_mut(..1) {
             first.make_ascii_uppercase();
         }
         let mut body = format!(
-            "<header class=\"hero {class}\">\n<p class=\"verdict\">{}</p>\n<h1>{}</h1>\n\
+            "<header class=\"hero {verdict}\">\n<p class=\"verdict\">{verdict}</p>\n<h1>{}</h1>\n\
              <p class=\"lead\">Compared: {}.</p>\n",
-            self.decision().badge(),
             escaped_with_code(&answer),
             escaped(&self.extent()),
         );

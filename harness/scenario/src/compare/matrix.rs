@@ -7,7 +7,7 @@ use rehearse_nomad::escape::{self, html as escaped};
 use rehearse_nomad::finding::RunFindingKind;
 use serde::Serialize;
 
-use super::{ComparisonOutcome, ComparisonSide, Tolerances};
+use super::{ComparisonOutcome, ComparisonSide, Gate, Tolerances};
 use crate::files::PAGE;
 use crate::report::html::{escaped_with_code, page, tables};
 use crate::report::text::details_of_cause;
@@ -72,7 +72,7 @@ impl MatrixReport {
                 .max()
                 .unwrap_or(Verdict::Inconclusive),
             comparison: (sides.len() > 1)
-                .then(|| ComparisonOutcome::of(sides, &Tolerances::default(), None)),
+                .then(|| ComparisonOutcome::of(sides, &Tolerances::default(), Gate::All)),
             cells,
         }
     }

@@ -23,7 +23,7 @@ pub struct ComparisonOutcome {
     pub(super) compared: usize,
     /// How many settings and timers were compared.
     pub(super) settings: usize,
-    pub(super) gate: Option<Gate>,
+    pub(super) gate: Gate,
     /// Those that the user has given, as for `--tolerance`.
     pub(super) tolerances: Vec<String>,
 }
@@ -41,7 +41,7 @@ pub(super) enum Kind {
     Unavailable,
     /// The read has failed.
     NotRead,
-    /// It is missing, but a side is simulated or an older report, and so has no whole inventory to gate on.
+    /// It is missing, but a side is simulated or an older report, and so has no whole inventory.
     NotRecorded,
     /// A secret that both sides have.
     Redacted,
@@ -178,9 +178,8 @@ impl ComparisonOutcome {
 
     /// Returns the notes, with those about the gate and about outliers.
     pub(super) fn all_notes(&self) -> Vec<Note> {
-        let gate = self
-            .gate
-            .map(|_| Note::new("GATE", self.decision().for_gate()));
+        let gate = (self.gate == Gate::Verdicts)
+            .then(|| Note::new("GATE", "Only the verdicts count, and no other drift."));
         let outliers = self
             .all(Kind::Outlier)
             .map(|row| Note::new(OUTLIER, self.describe(row)));

@@ -60,7 +60,7 @@ fn equal_runs_do_not_drift() {
     for here in &all {
         for there in &all {
             let comparison = compared(here, there);
-            assert!(comparison.holds(), "{}", to_text(&comparison));
+            assert_eq!(comparison.exit_code(), 0, "{}", to_text(&comparison));
         }
     }
 }

@@ -8,6 +8,7 @@ use super::runs::{Comparison, SCHEMA};
 use super::side::InventoryOrigin;
 use super::soaks::BrokenRule;
 use super::{Drift, NotCompared};
+use crate::report::Verdict;
 
 const AREAS: [(Area, &str); 5] = [
     (Area::Verdict, "verdict"),
@@ -21,7 +22,7 @@ const MARKS: [(Kind, &str); 8] = [
     (Kind::Accepted, "it is accepted: "),
     (Kind::Chance, "it may be chance that "),
     (Kind::NotRead, "it was not read "),
-    (Kind::NotRecorded, "it was not read "),
+    (Kind::NotRecorded, "it was not recorded "),
     (Kind::Redacted, "it is redacted: "),
     (Kind::NotComparable, "it is not comparable: "),
     (Kind::Unavailable, "it is the state of the moment"),
@@ -70,6 +71,7 @@ impl serde::Serialize for ComparisonOutcome {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         #[derive(serde::Serialize)]
         struct Whole<'o> {
+            verdict: Verdict,
             #[serde(flatten)]
             comparison: Comparison,
             #[serde(skip_serializing_if = "Option::is_none")]
@@ -78,6 +80,7 @@ impl serde::Serialize for ComparisonOutcome {
             inventories: &'o [InventoryOrigin],
         }
         let whole = Whole {
+            verdict: self.verdict(),
             comparison: self.into(),
             broken_rules: &self.broken_rules,
             inventories: &self.inventories,

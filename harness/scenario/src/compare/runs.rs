@@ -80,15 +80,7 @@ pub struct MeasureRow {
 }
 
 impl Comparison {
-    /// Returns whether any values of the runs were compared, without finding drift.
-    #[must_use]
-    pub fn holds(&self) -> bool {
-        self.drifts.is_empty() && self.compared > 0
-    }
-
-    /// Returns the exit code of the program: 40 if there is drift, and 31 if no values of the runs could be
-    /// compared. The same configuration alone does not prove the same behaviour. But if a side is only a dry run,
-    /// it is all that was asked for, and then 31 means that a part of it was not read.
+    /// Returns the exit code of `rehearse compare`.
     #[must_use]
     pub fn exit_code(&self) -> u8 {
         ComparisonOutcome::from(self).exit() as u8
@@ -101,7 +93,7 @@ impl Comparison {
 /// If there is no side.
 #[must_use]
 pub fn compare(sides: &[ComparisonSide], tolerances: &Tolerances) -> Comparison {
-    Comparison::from(&ComparisonOutcome::of(sides, tolerances, None))
+    Comparison::from(&ComparisonOutcome::of(sides, tolerances, Gate::All))
 }
 
 fn side_report(side: &ComparisonSide) -> SideReport {
@@ -116,7 +108,7 @@ fn side_report(side: &ComparisonSide) -> SideReport {
 fn inventory_origins(sides: &[ComparisonSide]) -> Vec<InventoryOrigin> {
     let mut origins = Vec::new();
     for (number, side) in sides.iter().enumerate() {
-        if let Some(run) = side.dry_run() {
+        if let Some(run) = side.dry_run().filter(|run| !run.report.not_run) {
             origins.push(InventoryOrigin {
                 side: number,
                 cluster: run.report.cluster.clone(),
@@ -133,12 +125,9 @@ impl ComparisonOutcome {
     /// # Panics
     /// If there is no side.
     #[must_use]
-    pub fn of(sides: &[ComparisonSide], tolerances: &Tolerances, gate: Option<Gate>) -> Self {
+    pub fn of(sides: &[ComparisonSide], tolerances: &Tolerances, gate: Gate) -> Self {
         let mut names = BTreeSet::from_iter(sides.iter().flat_map(|side| side.runs.keys()));
-        let is_only_inventory = sides
-            .iter()
-            .any(|side| side.dry_run().is_some() && side.runs.len() == 1);
-        names.retain(|name| !is_only_inventory && *name != crate::inventory::WITHOUT_RUN);
+        names.retain(|name| *name != crate::inventory::WITHOUT_RUN);
         let mut outcome = Self {
             sides: sides.iter().map(side_report).collect(),
             inventories: inventory_origins(sides),
@@ -207,11 +196,17 @@ impl ComparisonOutcome {
     }
 
     fn compare_scenario(&mut self, name: &str, runs: &[&[Run]], tolerances: &Tolerances) {
+        if runs.iter().copied().flatten().all(Run::is_left_out) {
+            let row = Row::new(Kind::LeftOut, Area::Verdict, name);
+            self.rows.push(row.because("it is left out on all sides"));
+            return;
+        }
+
         let mut row = ScenarioRow {
             scenario: name.to_owned(),
             verdicts: runs
                 .iter()
-                .map(|side| (!side.is_empty()).then(|| combined_verdict(side)))
+                .map(|side| has_run(side).then(|| combined_verdict(side)))
                 .collect(),
             measures: measure_rows(runs),
         };
@@ -229,7 +224,7 @@ impl ComparisonOutcome {
     /// Compares the verdicts. Returns whether the other values can be compared, too.
     fn compare_verdicts(&mut self, name: &str, runs: &[&[Run]], other: usize) -> bool {
         for side in [0, other] {
-            if runs[side].is_empty() {
+            if !has_run(runs[side]) {
                 let why = format!("it did not run in {}", self.label(side));
                 self.rows
                     .push(Row::new(Kind::LeftOut, Area::Verdict, name).because(why));
@@ -403,10 +398,13 @@ impl ComparisonOutcome {
             }
         }
         let (label, missing) = (self.label(side), crate::lists::joined_if_any(missing)?);
-        let text =
-            format!("{label} has no verdict for {missing}. With `--gate`, that is a failure.");
+        let text = format!("{label} has no verdict for {missing}.");
         Some(Note::new("MISSING", text))
     }
+}
+
+fn has_run(runs: &[Run]) -> bool {
+    runs.iter().any(|run| !run.report.not_run)
 }
 
 /// Returns why a measurement of two sides cannot be compared; `None` if it can.

@@ -1,15 +1,16 @@
-//! Reads one side of a comparison: all runs at a path, in any of the supported formats.
+//! Reads one side of a comparison: the last runs of each scenario at a path, in any of the supported formats.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use rehearse_nomad::finding::RunFinding;
+use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::inventory::{FILE, InventoryDetails, InventoryError, StoredInventory};
 use rehearse_nomad::measure::quantile;
 use rehearse_nomad::timeline::{Timeline, TimelineEventKind};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+use super::last_results::{self, LastResults};
 use crate::inventory::WITHOUT_RUN;
 use crate::report::scheduler::SchedulerReport;
 use crate::report::{FullReport, Report, SCHEMA, Verdict};
@@ -87,6 +88,8 @@ impl ComparisonSide {
     pub fn read(path: &Path) -> Result<Self, SideError> {
         let runs = if path.is_dir() {
             read_folder(path)?
+        } else if path.ends_with(FILE) && last_results(&path.with_file_name(""))?.lacks_inventory {
+            vec![Run::without_result(WITHOUT_RUN)]
         } else {
             read_file(path)?
         };
@@ -127,6 +130,9 @@ impl ComparisonSide {
                 arch => format!("{}, {arch}", report.engine_label),
             })
             .collect();
+        if all.is_empty() {
+            return "no cluster".to_owned();
+        }
         Vec::from_iter(all).join("; ")
     }
 
@@ -142,29 +148,60 @@ fn read_folder(path: &Path) -> Result<Vec<Run>, SideError> {
     if result.is_file() {
         return read_file(&result);
     }
-    let failed = |source| unreadable(path, source);
-    let mut below: Vec<PathBuf> = Vec::new();
-    for entry in std::fs::read_dir(path).map_err(failed)? {
-        below.push(entry.map_err(failed)?.path());
-    }
-    below.sort();
+
+    let last = last_results(path)?;
     let mut runs = Vec::new();
-    for path in below {
-        let result = path.join("result.json");
-        if result.is_file() {
-            runs.extend(read_file(&result)?);
+    for (scenario, folders) in &last.scenarios {
+        for folder in folders {
+            let result = folder
+                .as_ref()
+                .map(|run| path.join(run).join("result.json"));
+            match result.filter(|result| result.is_file()) {
+                Some(result) => runs.extend(read_file(&result)?),
+                None => runs.push(Run::without_result(scenario)),
+            }
         }
     }
-    // A dry run never takes the place of verdicts, but it may know the cluster's newer state.
-    let of_dry_run = path.join(FILE);
-    if of_dry_run.is_file() {
-        let mut newer = read_file(&of_dry_run)?;
+    runs.extend(unrecorded_runs(path, &last)?);
+
+    let inventory = path.join(FILE);
+    if last.lacks_inventory {
+        runs.push(Run::without_result(WITHOUT_RUN));
+    } else if inventory.is_file() {
+        // An inventory never takes the place of verdicts, but it may know the cluster's newer state.
+        let mut newer = read_file(&inventory)?;
         newer.retain(|dry| {
             runs.iter()
                 .all(|run| run.report.started_at < dry.report.started_at)
         });
         runs.extend(newer);
     }
+    Ok(runs)
+}
+
+fn last_results(folder: &Path) -> Result<LastResults, SideError> {
+    LastResults::read(folder).map_err(|source| unreadable(&folder.join(last_results::FILE), source))
+}
+
+/// Returns all runs of the scenarios for which it is not known which command came last.
+fn unrecorded_runs(path: &Path, last: &LastResults) -> Result<Vec<Run>, SideError> {
+    let failed = |source| unreadable(path, source);
+    let mut below = BTreeSet::new();
+    for entry in std::fs::read_dir(path).map_err(failed)? {
+        below.insert(entry.map_err(failed)?.path());
+    }
+    for recorded in last.scenarios.values().flatten().flatten() {
+        below.remove(&path.join(recorded));
+    }
+
+    let mut runs = Vec::new();
+    for folder in below {
+        let result = folder.join("result.json");
+        if result.is_file() {
+            runs.extend(read_file(&result)?);
+        }
+    }
+    runs.retain(|run| !last.scenarios.contains_key(&run.report.scenario));
     Ok(runs)
 }
 
@@ -200,7 +237,7 @@ fn read_file(path: &Path) -> Result<Vec<Run>, SideError> {
     } else {
         None
     };
-    let runs = reports.into_iter().filter(|report| !report.not_run).map(
+    let runs = reports.into_iter().map(
         |FullReport {
              report,
              findings,
@@ -266,6 +303,12 @@ impl Run {
         }
     }
 
+    /// See [`FullReport::is_left_out`].
+    pub(super) fn is_left_out(&self) -> bool {
+        let mut findings = self.findings.iter();
+        findings.any(|finding| finding.kind == RunFindingKind::LeftOut)
+    }
+
     pub(super) fn is_scheduler_soak(&self) -> bool {
         !self.scheduler.reached.is_empty()
     }
@@ -288,9 +331,13 @@ pub(super) fn is_live(report: &Report) -> bool {
     matches!(report.engine.kind.as_str(), "aws" | "nomad")
 }
 
-/// Returns the worst verdict of several runs.
+/// Returns the worst verdict of several runs. One that was left out counts only if all were.
 pub(super) fn combined_verdict(runs: &[Run]) -> Verdict {
-    Verdict::combine(runs.iter().map(|run| run.report.verdict))
+    let are_all_left_out = runs.iter().all(Run::is_left_out);
+    let counted = runs
+        .iter()
+        .filter(|run| are_all_left_out || !run.is_left_out());
+    Verdict::combine(counted.map(|run| run.report.verdict))
 }
 
 /// Returns the median of a measurement over several runs. If a run has several values with this name, all of them

@@ -1,11 +1,14 @@
 //! Tests of the comparison of runs.
 
+use std::path::Path;
+
+use rehearse_nomad::finding::RunFindingKind;
 use rehearse_nomad::measure::Measure;
 use rehearse_nomad::timeline::{Timeline, TimelineEventKind, TimelineRecorder};
 use serde_json::json;
 
 use super::*;
-use crate::report::{Report, Verdict};
+use crate::report::{FullReport, Report, Verdict};
 
 /// Returns a run's report, as it is read from a file.
 pub(super) fn report(scenario: &str, leaderless_ms: f64) -> Report {
@@ -26,7 +29,7 @@ pub(super) fn report(scenario: &str, leaderless_ms: f64) -> Report {
     serde_json::from_value(value).expect("a report of ours")
 }
 
-pub(super) fn side(reports: &[Report]) -> ComparisonSide {
+pub(super) fn side(reports: &[impl serde::Serialize]) -> ComparisonSide {
     let folder = tempfile::tempdir().expect("a folder of our own");
     let path = folder.path().join("results.json");
     std::fs::write(&path, crate::report::to_json(reports)).expect("it can be written");
@@ -246,7 +249,7 @@ fn the_answer_comes_first_and_the_table_marks_the_differences() {
         run("b", false, [2100.0, 17.0, 1600.0, 0.0]),
     ];
     insta::assert_snapshot!(to_text(&compared(&one, &other)), @r"
-    both verdicts agree; 1 difference, plus 1 known one; 2 parts not read
+    failed: both verdicts agree; 1 difference, plus 1 known one; 2 parts not read
     side 1: one (Nomad 1.8.3 (binary), amd64)
     side 2: two (Nomad 1.8.3 (binary), amd64)
     compared: 12 results of runs, 0 settings. Never compared: ACL policies, roles and auth methods, certificates, registered jobs, variables, AMIs, instance types, firewalls, unit files
@@ -294,27 +297,35 @@ fn only_verdicts_that_prove_something_agree() {
         }
         compare(&sides, &Tolerances::default())
     };
-    let partly = "1 verdict agrees, 1 could not be compared; no differences";
+    let partly = "inconclusive: 1 verdict agrees, 1 could not be compared; no differences";
     let cases: [(&[Verdict], &[Verdict], &str); 8] = [
         (
             &[Passed; 3],
             &[Passed; 3],
-            "all 3 verdicts agree; no differences",
+            "passed: all 3 verdicts agree; no differences",
         ),
         (&[Passed, Skipped], &[Passed, Skipped], partly),
         (&[Passed, Inconclusive], &[Passed, Inconclusive], partly),
         (&[Passed, Passed], &[Passed], partly),
-        (&[Passed], &[Passed, Failed], partly),
-        (&[Skipped], &[Skipped], "no verdict could be compared"),
+        (
+            &[Passed],
+            &[Passed, Failed],
+            "failed: 1 verdict agrees, 1 could not be compared; no differences",
+        ),
+        (
+            &[Skipped],
+            &[Skipped],
+            "inconclusive: no verdict could be compared",
+        ),
         (
             &[Failed],
             &[Failed],
-            "the verdicts agree (1 failed on both sides); no differences",
+            "failed: the verdicts agree (1 failed on both sides); no differences",
         ),
         (
             &[Passed; 3],
             &[Passed, Passed, Failed],
-            "2 verdicts agree, 1 differs; no other differences",
+            "failed: 2 verdicts agree, 1 differs; no other differences",
         ),
     ];
     for (one, other, expected) in cases {
@@ -322,13 +333,14 @@ fn only_verdicts_that_prove_something_agree() {
         assert_eq!(first_line(&comparison), expected);
         assert!(to_markdown(&comparison).starts_with(&format!("### {expected}\n")));
         let page = to_html(&comparison);
-        assert!(page.contains(&format!("{}</h1>", &expected[1..])), "{page}");
-        assert_eq!(page.contains(">partly compared<"), expected == partly);
+        let (verdict, answer) = expected.split_once(": ").unwrap();
+        assert!(page.contains(&format!("{}</h1>", &answer[1..])), "{page}");
+        assert!(page.contains(&format!("hero {verdict}")), "{page}");
     }
     let sides = named([&runs(&[Passed]), &runs(&[Passed]), &runs(&[Skipped])]);
     assert_eq!(
         first_line(&compared(sides)),
-        "1 verdict could not be compared on all sides; no differences"
+        "inconclusive: 1 verdict could not be compared on all sides; no differences"
     );
 }
 
@@ -422,7 +434,7 @@ fn sides_are_named_by_the_parts_of_their_paths_that_differ() {
             ..side(&[report("a", 1.0)])
         });
         assert_eq!(
-            ComparisonOutcome::of(&sides, &Tolerances::default(), None).labels(),
+            ComparisonOutcome::of(&sides, &Tolerances::default(), Gate::All).labels(),
             expected
         );
     }
@@ -443,7 +455,7 @@ fn sides_measuring(name: &str, values: [&[f64]; 2]) -> Vec<ComparisonSide> {
 fn judged(sides: &[ComparisonSide]) -> String {
     let reversed = [sides[1].clone(), sides[0].clone()];
     let [there, back] = [sides, &reversed].map(|sides| {
-        let outcome = ComparisonOutcome::of(sides, &Tolerances::default(), None);
+        let outcome = ComparisonOutcome::of(sides, &Tolerances::default(), Gate::All);
         match (
             outcome.exit() as u8,
             outcome.all(outcome::Kind::Chance).next(),
@@ -550,28 +562,113 @@ fn every_format_says_that_one_run_cannot_tell() {
 }
 
 #[test]
-fn a_gate_fails_on_different_or_missing_verdicts() {
-    let local = [report("a", 2000.0), report("b", 2000.0)];
-    // The exit codes without a gate, with `verdicts` and with `all`.
-    for (second, expected) in [
-        (Some(report("b", 2000.0)), [0, 0, 0]),
-        (Some(report("b", 9000.0)), [40, 0, 40]),
-        (Some(with_verdict("b", Verdict::Failed)), [40, 40, 40]),
-        (Some(with_verdict("b", Verdict::Skipped)), [0, 31, 31]),
-        (Some(with_verdict("b", Verdict::Inconclusive)), [0, 31, 31]),
-        (None, [0, 31, 31]),
-    ] {
-        let mut live = vec![report("a", 2000.0)];
-        live.extend(second);
-        for sides in [named([&local, &live]), named([&live, &local])] {
-            let outcomes = [None, Some(Gate::Verdicts), Some(Gate::All)]
-                .map(|gate| ComparisonOutcome::of(&sides, &Tolerances::default(), gate));
-            let text = outcomes[0].to_text();
-            let codes = outcomes.map(|outcome| outcome.exit() as u8);
-            assert_eq!(codes, expected, "{text}");
-            assert_eq!(text.contains("has no verdict for b ("), expected[1] == 31);
+fn each_scenario_must_have_passed_on_both_sides() {
+    let [passed, failed, skipped, inconclusive] = [
+        Verdict::Passed,
+        Verdict::Failed,
+        Verdict::Skipped,
+        Verdict::Inconclusive,
+    ]
+    .map(|verdict| FullReport::from(with_verdict("b", verdict)));
+    let slow = FullReport::from(report("b", 9000.0));
+    let mut not_started = skipped.clone();
+    not_started.not_run = true;
+    let mut left_out = skipped.clone();
+    left_out.findings.push(RunFindingKind::LeftOut.with("b"));
+
+    // The runs of `b` on each side, and the exit codes with the gates `verdicts` and `all`.
+    let cases: [(&[&FullReport], &[&FullReport], [u8; 2]); 14] = [
+        (&[&passed], &[&passed], [0, 0]),
+        (&[&passed], &[&slow], [0, 40]),
+        (&[&passed], &[&failed], [40, 40]),
+        (&[&failed], &[&failed], [40, 40]),
+        (&[&failed], &[], [40, 40]),
+        (&[&passed], &[], [31, 31]),
+        (&[&passed], &[&skipped], [31, 31]),
+        (&[&skipped], &[&skipped], [31, 31]),
+        (&[&passed], &[&inconclusive], [31, 31]),
+        (&[&passed], &[&passed, &not_started], [31, 31]),
+        (&[&passed], &[&left_out], [31, 31]),
+        (&[&passed], &[&passed, &left_out], [0, 0]),
+        (&[&left_out], &[&left_out], [0, 0]),
+        (&[&left_out], &[], [0, 0]),
+    ];
+    for (one, other, expected) in cases {
+        let mut sides = [one, other].map(|runs| {
+            let first = FullReport::from(report("a", 2000.0));
+            side(&[&[&first], runs].concat())
+        });
+        for _ in 0..2 {
+            for (gate, code) in [Gate::Verdicts, Gate::All].into_iter().zip(expected) {
+                let outcome = ComparisonOutcome::of(&sides, &Tolerances::default(), gate);
+                assert_eq!(outcome.exit() as u8, code, "{}", outcome.to_text());
+            }
+            sides.reverse();
         }
     }
+}
+
+/// Writes what a command leaves in a report directory. A run without a verdict has not started.
+fn run_command(folder: &Path, scenario: &str, verdicts: &[Option<Verdict>]) {
+    let mut reports = Vec::new();
+    for verdict in verdicts {
+        let mut run = with_verdict(scenario, verdict.unwrap_or(Verdict::Skipped));
+        if verdict.is_some() {
+            let own = folder.join(format!("run-{}", folder.read_dir().unwrap().count()));
+            run.evidence = Some(format!("{}/", own.display()));
+            crate::files::write_whole(&own.join("result.json"), &crate::report::to_json(&run))
+                .unwrap();
+        }
+        reports.push(FullReport::from(run));
+    }
+    LastResults::record_runs(folder, [scenario], &reports).unwrap();
+}
+
+#[test]
+fn only_the_last_command_for_each_scenario_counts() {
+    let [passed, failed, skipped] = [Verdict::Passed, Verdict::Failed, Verdict::Skipped].map(Some);
+    let cases: [(_, &[_], u8); 7] = [
+        (failed, &[passed], 0),
+        (None, &[passed, passed], 0),
+        (passed, &[skipped], 31),
+        (passed, &[None], 31),
+        (passed, &[passed, None], 31),
+        (passed, &[], 31),
+        (passed, &[failed, passed], 40),
+    ];
+    for (older, newer, code) in cases {
+        let folder = tempfile::tempdir().unwrap();
+        run_command(folder.path(), "a", &[older]);
+        run_command(folder.path(), "a", newer);
+        run_command(folder.path(), "b", &[passed]);
+
+        let baseline = side(&[report("a", 2000.0), report("b", 2000.0)]);
+        let sides = [baseline, ComparisonSide::read(folder.path()).unwrap()];
+        let outcome = ComparisonOutcome::of(&sides, &Tolerances::default(), Gate::All);
+        assert_eq!(outcome.exit() as u8, code, "{older:?} {newer:?}");
+    }
+}
+
+#[test]
+fn an_inventory_does_not_stand_in_for_the_runs_of_a_side() {
+    let inventory = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../tests/stored/5cc14e45/inventory.json"
+    );
+    let inventory = ComparisonSide::read(Path::new(inventory)).unwrap();
+    let mut run = inventory.dry_run().unwrap().clone();
+    run.report.scenario = "a".to_owned();
+    run.report.verdict = Verdict::Passed;
+    let runs = ComparisonSide {
+        name: "runs".to_owned(),
+        runs: [("a".to_owned(), vec![run])].into(),
+    };
+    let outcome = ComparisonOutcome::of(&[runs, inventory], &Tolerances::default(), Gate::All);
+    let text = outcome.to_text();
+    assert!(
+        text.starts_with("inconclusive: no verdict could be compared; no diff"),
+        "{text}"
+    );
 }
 
 #[test]
@@ -612,7 +709,7 @@ fn soaks_are_compared_by_their_broken_rules_and_only_the_changelog_says_fixed() 
             [Some(("names", None)), Some(("names", None))],
         ),
     ];
-    let outcome = ComparisonOutcome::of(&sides, &Tolerances::default(), None);
+    let outcome = ComparisonOutcome::of(&sides, &Tolerances::default(), Gate::All);
     let text = outcome.to_text();
     for line in [
         "scheduler failures: 2 kinds in `old` (2 only there), 1 kind in `patched` (1 only there), 1 kind in `newest` (1 only there); ",
@@ -623,7 +720,8 @@ fn soaks_are_compared_by_their_broken_rules_and_only_the_changelog_says_fixed() 
     ] {
         assert!(text.contains(line), "{line}\n{text}");
     }
-    assert_eq!(outcome.exit(), rehearse_nomad::exit::Exit::Passed, "{text}");
+    assert_eq!(outcome.verdict(), Verdict::Failed, "{text}");
+    assert!(!outcome.has(outcome::Kind::Drift), "{text}");
     let json = json!(outcome);
     assert_eq!(json["broken_rules"][1]["sides"][2]["seeds"], json!([1, 2]));
 }

@@ -64,7 +64,7 @@ impl ComparisonOutcome {
     }
 
     fn common_lines(&self) -> Vec<String> {
-        let mut lines = vec![self.answer()];
+        let mut lines = vec![self.headline()];
         for (index, side) in self.sides.iter().enumerate() {
             let about = self.about_side(index);
             lines.push(format!("side {}: {} ({about})", index + 1, side.name));
@@ -92,7 +92,7 @@ impl ComparisonOutcome {
     /// Returns Markdown for the summary of a build.
     #[must_use]
     pub fn to_markdown(&self) -> String {
-        let mut text = format!("### {}\n\n", markdown(&self.answer()));
+        let mut text = format!("### {}\n\n", markdown(&self.headline()));
         for line in self.broken_rule_lines() {
             text += &format!("- *broken*: {}\n", markdown(&line));
         }

@@ -12,13 +12,14 @@ use serde::Serialize;
 
 use crate::lists::first_few;
 use crate::plural::counted;
-use crate::report::FullReport;
+use crate::report::{FullReport, Verdict};
 
 /// How many entries of a list the text shows.
 const SHOWN_MAX: usize = 10;
 
 #[derive(Serialize)]
 pub struct InventorySummary {
+    pub verdict: Verdict,
     cluster: String,
     engine: EngineInfo,
     servers: usize,
@@ -49,12 +50,15 @@ impl InventorySummary {
         let down = details.iter().flat_map(|details| &details.down);
         let nodes = details.map(|details| details.nodes.clone());
         let without_agent = details.and_then(|details| details.without_agent.clone());
+        let not_read = gaps(report);
+        let of_gaps = not_read.iter().map(|_| Verdict::Inconclusive);
         Self {
+            verdict: Verdict::combine(of_gaps.chain([Verdict::Passed])),
             cluster: report.cluster.clone(),
             engine: report.engine.clone(),
             servers: report.agents_of(Role::Server).count(),
             clients: report.agents_of(Role::Client).count(),
-            not_read: gaps(report),
+            not_read,
             down: down.cloned().collect(),
             nodes: nodes.unwrap_or_default(),
             without_agent: without_agent.unwrap_or_default(),
@@ -62,14 +66,13 @@ impl InventorySummary {
         }
     }
 
-    pub fn is_complete(&self) -> bool {
-        self.not_read.is_empty()
-    }
-
     pub fn lines(&self) -> Vec<String> {
-        let answer = match self.not_read.len() {
-            0 => "complete".to_owned(),
-            count => format!("incomplete, {} not read", counted(count, "part")),
+        let answer = match self.verdict {
+            Verdict::Passed => "complete".to_owned(),
+            _ => format!(
+                "incomplete, {} not read",
+                counted(self.not_read.len(), "part")
+            ),
         };
         let mut lines = vec![format!(
             "{answer}: {} and {} of `{}`, {}",

@@ -142,7 +142,7 @@ async fn the_local_copy_has_no_drift(machines: &Machines, run: &str) {
         .expect(&format!("rehearse down {name}"), 0, &[])
         .await;
     // These differences are real: see `tests/machines/guest/client.hcl`.
-    let compare = "rehearse compare local-inventory live-inventory --gate all \
+    let compare = "rehearse compare local-inventory live-inventory \
                    --tolerance node.Drivers.docker=free --tolerance client.options=free \
                    --tolerance client.cpu_total_compute=free";
     machines.expect(compare, 0, &["4 accepted"]).await;

@@ -27,6 +27,7 @@ use super::outcome::{Area, ComparisonOutcome, Kind, Note, Row};
 use super::side::{ComparisonSide, Run, is_live};
 use super::tolerance::Acceptance;
 use super::windows::{self, Span};
+use crate::inventory::WITHOUT_RUN;
 use crate::lists::first_few;
 use crate::report::{Configuration, Verdict};
 
@@ -127,6 +128,11 @@ impl ComparisonOutcome {
 fn missing_configuration(run: &Run, label: &str) -> Option<Row> {
     let (kind, why) = match (&run.report.configuration, run.report.verdict) {
         (Some(_), _) => return None,
+        _ if run.report.scenario == WITHOUT_RUN => (
+            Kind::NotRead,
+            format!("in {label}: the last command that was to take an inventory has written none"),
+        ),
+        _ if run.report.not_run => (Kind::LeftOut, format!("it did not run in {label}")),
         (None, Verdict::Skipped) => (Kind::LeftOut, format!("it was skipped in {label}")),
         (None, _) => (Kind::NotRecorded, format!("in {label}: {EARLIER_VERSION}")),
     };

@@ -75,7 +75,7 @@ pub async fn run(args: InventoryArgs, context: &Context) -> Result<ExitCode, Fai
         OutputFormat::Json => output::json(&summary),
         OutputFormat::Text => summary.lines().iter().for_each(|line| output::line(line)),
     }
-    Ok(output::exit_if(!summary.is_complete(), Exit::Inconclusive))
+    Ok(Exit::from(summary.verdict).into())
 }
 
 /// A cluster that is named on the command line wins over a `target` from the environment or `rehearse.hcl`.

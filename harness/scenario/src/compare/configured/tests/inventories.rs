@@ -109,7 +109,7 @@ fn replaced(clients: &[Value]) -> Vec<Value> {
     clients
 }
 
-pub(super) fn outcome(runs: [&Run; 2], added: &[&str], gate: Option<Gate>) -> ComparisonOutcome {
+pub(super) fn outcome(runs: [&Run; 2], added: &[&str], gate: Gate) -> ComparisonOutcome {
     let mut tolerances = Tolerances::default();
     for text in added {
         tolerances.add(text).unwrap();
@@ -126,7 +126,7 @@ fn against_live(first: &Run, live: &[Value]) -> ComparisonOutcome {
     outcome(
         [first, &inventory(LIVE, live)],
         &["clients=free"],
-        Some(Gate::All),
+        Gate::All,
     )
 }
 
@@ -237,7 +237,7 @@ fn a_cluster_equals_itself_in_any_order_and_on_new_machines() {
             inventory(LIVE, &clients),
             inventory(LIVE, &replaced(&clients)),
         ] {
-            let outcome = outcome([&first, &second], &[], Some(Gate::All));
+            let outcome = outcome([&first, &second], &[], Gate::All);
             assert_eq!(
                 outcome.exit(),
                 Exit::Passed,
@@ -458,7 +458,7 @@ fn a_bare_wildcard_accepts_no_setting() {
     let mut runs = runs_with(Kind::Drift);
     runs.iter_mut().for_each(|run| run.report.measures.clear());
     assert_eq!(
-        outcome(runs.each_ref(), &["*=free"], None).exit(),
+        outcome(runs.each_ref(), &["*=free"], Gate::All).exit(),
         Exit::Findings
     );
 }
@@ -658,8 +658,9 @@ fn the_printed_block_accepts_the_differences_and_no_others() {
             .iter()
             .filter_map(Value::as_str),
     );
-    let judged =
-        |after: &[Value], added: &[&str]| outcome([&before, &inventory(LIVE, after)], added, None);
+    let judged = |after: &[Value], added: &[&str]| {
+        outcome([&before, &inventory(LIVE, after)], added, Gate::All)
+    };
     assert_eq!(
         judged(&after, &block).answer(),
         "no differences in the inventories, apart from 5 accepted"
@@ -729,19 +730,19 @@ fn runs_with(kind: Kind) -> [Run; 2] {
 
 #[test]
 fn each_kind_of_row_agrees_with_each_gate_in_every_output() {
-    // The exit codes without a gate, with `verdicts` and with `all`: for runs, and for inventories alone.
+    // The exit codes with the gates `verdicts` and `all`: for runs, and for inventories alone.
     for (kind, words, codes) in [
-        (Kind::Drift, "1 difference", &[40, 0, 40, 40, 31, 40][..]),
-        (Kind::Accepted, "1 accepted", &[0, 0, 0, 0, 31, 0]),
-        (Kind::Chance, "1 that may be chance", &[0, 0, 0]),
-        (Kind::Outlier, "1 outlier", &[0, 0, 0, 0, 31, 0]),
-        (Kind::NotRead, "1 part not read", &[0, 0, 31, 31, 31, 31]),
-        (Kind::NotRecorded, "1 part not read", &[0, 0, 0, 31, 31, 31]),
-        (Kind::Redacted, "1 redacted", &[0, 0, 0, 0, 31, 0]),
-        (Kind::NotComparable, " not comparable", &[0, 0, 0, 0, 31, 0]),
-        (Kind::LeftOut, "no differences", &[0, 0, 0, 0, 31, 0]),
+        (Kind::Drift, "1 difference", &[0, 40, 31, 40][..]),
+        (Kind::Accepted, "1 accepted", &[0, 0, 31, 0]),
+        (Kind::Chance, "1 that may be chance", &[0, 0]),
+        (Kind::Outlier, "1 outlier", &[0, 0, 31, 0]),
+        (Kind::NotRead, "1 part not read", &[0, 31, 31, 31]),
+        (Kind::NotRecorded, "1 part not read", &[0, 0, 31, 31]),
+        (Kind::Redacted, "1 redacted", &[0, 0, 31, 0]),
+        (Kind::NotComparable, " not comparable", &[0, 0, 31, 0]),
+        (Kind::LeftOut, "no differences", &[0, 0, 31, 0]),
     ] {
-        let gates = [None, Some(Gate::Verdicts), Some(Gate::All)];
+        let gates = [Gate::Verdicts, Gate::All];
         let cases = ["failover", WITHOUT_RUN]
             .into_iter()
             .flat_map(|scenario| gates.map(|gate| (scenario, gate)));
@@ -756,29 +757,28 @@ fn each_kind_of_row_agrees_with_each_gate_in_every_output() {
                 outcome.to_detailed_text(),
                 outcome.to_html(),
             );
+            let verdict = match code {
+                0 => "passed",
+                31 => "inconclusive",
+                _ => "failed",
+            };
+            let headline = format!("{verdict}: {answer}");
             assert_eq!(outcome.exit() as u8, code, "{kind:?} {gate:?}: {text}");
             assert!(
-                answer.contains(words) && text.starts_with(&answer) && page.contains(&answer[1..]),
+                answer.contains(words)
+                    && text.starts_with(&headline)
+                    && page.contains(&answer[1..]),
                 "{text}"
             );
             assert!(
                 outcome
                     .to_markdown()
-                    .starts_with(&format!("### {answer}\n"))
+                    .starts_with(&format!("### {headline}\n"))
             );
-            assert_eq!(page.contains("hero failed"), code == 40);
-            assert_eq!(
-                page.contains("hero passed"),
-                code == 0 && outcome.unread().next().is_none()
-            );
-            let name = outcome
-                .all(kind)
-                .next()
-                .unwrap()
-                .name
-                .rsplit(' ')
-                .next()
-                .unwrap();
+            assert!(page.contains(&format!("hero {verdict}")), "{page}");
+            assert_eq!(json!(outcome)["verdict"], verdict);
+            let row = outcome.all(kind).next().unwrap();
+            let name = row.name.rsplit(' ').next().unwrap();
             for output in [
                 &text,
                 &page,
@@ -786,10 +786,8 @@ fn each_kind_of_row_agrees_with_each_gate_in_every_output() {
                 &json!(outcome).to_string(),
             ] {
                 assert!(output.contains(name), "{name}: {output}");
-                assert_eq!(output.contains("It passes"), gate.is_some() && code == 0);
-                assert_eq!(output.contains("It fails"), gate.is_some() && code != 0);
             }
-            if gate.is_none() {
+            if gate == Gate::All {
                 let released = Comparison::from(&outcome);
                 // The released type has no field for them.
                 outcome.inventories.clear();
@@ -807,7 +805,7 @@ fn every_output_says_which_cluster_an_inventory_is_of_and_when_it_was_taken() {
     let mut runs = runs_with(Kind::LeftOut);
     runs[1].report.cluster = "elsewhere".to_owned();
     runs[1].report.started_at = "2026-03-04T05:06:07.123Z".to_owned();
-    let outcome = outcome(runs.each_ref(), &[], None);
+    let outcome = outcome(runs.each_ref(), &[], Gate::All);
     let page = outcome.to_html();
     for output in [&outcome.to_text(), &outcome.to_markdown(), &page] {
         assert!(
@@ -824,6 +822,6 @@ fn every_output_says_which_cluster_an_inventory_is_of_and_when_it_was_taken() {
 fn simulated_agents_do_not_vouch_for_a_live_cluster() {
     let [mut simulated, live] = runs_with(Kind::NotComparable);
     (simulated.report.engine.simulated, simulated.inventory) = (true, None);
-    let exits = [None, Some(Gate::All)].map(|gate| outcome([&simulated, &live], &[], gate).exit());
-    assert_eq!(exits, [Exit::Passed, Exit::Inconclusive]);
+    let outcome = outcome([&simulated, &live], &[], Gate::All);
+    assert_eq!(outcome.exit(), Exit::Inconclusive);
 }

@@ -13,7 +13,7 @@ fn against_live(first: &Run, live: &[Value]) -> ComparisonOutcome {
     outcome(
         [first, &inventory(LIVE, live)],
         &["clients=free"],
-        Some(Gate::All),
+        Gate::All,
     )
 }
 

@@ -148,7 +148,8 @@ fn a_report_without_a_configuration_is_listed_as_not_compared() {
     let comparison = compared(&[run_with_server_settings(&[])], &[report("a", 9000.0)]);
     assert_eq!(comparison.settings, 0);
     assert!(
-        reason_not_compared(&comparison, "configuration and timers").contains("not read in `two`")
+        reason_not_compared(&comparison, "configuration and timers")
+            .contains("not recorded in `two`")
     );
     assert_eq!(comparison.drifts.len(), 1, "the measure");
     let skipped = Report {
@@ -249,7 +250,7 @@ fn an_agent_that_was_not_read_does_not_change_the_agent_count() {
     assert_eq!(drifts(&comparison), Vec::<String>::new());
     assert_eq!(
         reason_not_compared(&comparison, "configuration of server-1"),
-        "it was not read in `two`: no reply within 10s"
+        "it was not recorded in `two`: no reply within 10s"
     );
 }
 
@@ -305,7 +306,7 @@ fn a_different_configuration_is_drift_even_if_no_run_was_conclusive() {
     assert_eq!(same.exit_code(), 31);
     assert!(
         to_text(&same)
-            .starts_with("no verdict could be compared; what was read agrees in the configuration; 2 parts not read\n")
+            .starts_with("inconclusive: no verdict could be compared; what was read agrees in the configuration; 2 parts not read\n")
     );
     let slow = [("server.raft_multiplier", json!(5))];
     assert_eq!(compared(&[of(&[])], &[of(&slow)]).exit_code(), 40);

@@ -30,7 +30,7 @@ fn compared(
         stored_as(first, LIVE, before),
         stored_as(second, LIVE, after),
     ];
-    outcome(runs.each_ref(), &[], Some(Gate::All))
+    outcome(runs.each_ref(), &[], Gate::All)
 }
 
 fn with_role(role: &str) -> Value {
@@ -102,7 +102,7 @@ fn the_checksums_of_earlier_releases_are_understood() {
     );
     let new = stored_as(Plain, LIVE, &clients);
     assert_eq!(
-        keys(&outcome([&old, &new], &[], None), Kind::Drift),
+        keys(&outcome([&old, &new], &[], Gate::All), Kind::Drift),
         [""; 0]
     );
 }

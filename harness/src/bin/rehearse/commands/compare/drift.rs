@@ -7,9 +7,8 @@ use std::process::ExitCode;
 use nomad_harness::failure::Failure;
 use rehearse_cluster::local::LocalCluster;
 use rehearse_first_boot::from_terraform::{BootResults, assume_roles, take_out_others};
-use rehearse_nomad::exit::Exit;
 use rehearse_nomad::spec::{self, Substitution};
-use rehearse_plan::aws::{AwsCluster, MergedAgentConfig};
+use rehearse_plan::aws::{self, AwsCluster, MergedAgentConfig};
 use rehearse_plan::lint;
 use rehearse_scenario::compare::config::{
     self, ComparedAgentConfig, ComparedSetting, ConfigDifference, ConfigFileComparison,
@@ -84,6 +83,7 @@ pub async fn run(
     outcome.not_compared.extend(left_out);
     outcome.not_compared.extend(other_regions);
     outcome.not_executed = not_executed;
+    outcome.not_executed.extend(aws::not_downloaded(&aws));
     outcome.not_compared.extend(not_covered(&cluster));
     add_version(&cluster, &configuration, &aws, &mut outcome);
     add_architecture(&cluster, &aws, &mut outcome);
@@ -101,8 +101,7 @@ pub async fn run(
         runner::write_whole(path, &page).map_err(Failure::environment)?;
     }
     output::add_to_build_summary(&drifts::to_markdown(&outcome, &sides));
-    let has_drift = outcome.drifts().next().is_some();
-    Ok(output::exit_if(has_drift, Exit::Findings))
+    Ok(outcome.verdict().exit_with_findings().into())
 }
 
 /// If the cluster was created with `up --from`, executes user data that has changed since then, as `up` did, so that

@@ -17,19 +17,18 @@ use crate::print::output::{self, OutputFormat};
 /// Compare runs: verdicts, order of events, measurements, and the agents' configuration.
 ///
 /// Use it for two versions of Nomad, two architectures, or Docker and AWS. All are compared with
-/// the first. If a scenario ran several times, its median counts. A difference that may be chance
-/// is shown, but is not drift. Exit code: 0 without drift, 40 with drift, 31 if too little could
-/// be compared.
+/// the first. Of each scenario, the runs of the last command count. A difference that may be chance
+/// is shown, but is not drift. Exit code: 40 if there is drift or a scenario has failed, 31 if a
+/// result is missing on a side.
 #[derive(clap::Args)]
 pub struct CompareArgs {
     /// Directories of runs or of inventories, or files `result.json` or `results.json`. With `--with`: the name of a
     /// running cluster.
     #[arg(value_name = "DIR|FILE", required = true, num_args = 1..)]
     sides: Vec<PathBuf>,
-    /// For CI: what must agree. A scenario that is missing, skipped or inconclusive on a side then
-    /// gives exit code 31. With `all`, so does a part of an inventory whose read failed.
-    #[arg(long, value_name = "WHAT")]
-    gate: Option<GateArg>,
+    /// Which differences count. Each scenario must have passed on all sides in any case.
+    #[arg(long, value_name = "WHAT", value_enum, default_value_t = GateArg::All)]
+    gate: GateArg,
     /// How much a measurement may differ: `leaderless_ms=1.5` (times), `requests_lost=exact` or
     /// `*_p99=free`. `KEY=free` accepts a difference in a setting or a size, e.g. `clients=free`.
     /// May be repeated; the last match counts.
@@ -98,10 +97,10 @@ pub async fn run(args: &CompareArgs, context: &Context) -> Result<ExitCode, Fail
         let hint = "rehearse compare target/rehearsals/A target/rehearsals/B";
         return Err(Failure::input(problems.join("\nerror: ")).hint(hint));
     }
-    let gate = args.gate.map(|gate| match gate {
+    let gate = match args.gate {
         GateArg::Verdicts => Gate::Verdicts,
         GateArg::All => Gate::All,
-    });
+    };
     let outcome = ComparisonOutcome::of(&sides, &tolerances, gate);
     match context.format {
         OutputFormat::Json => output::json(&outcome),
@@ -112,5 +111,5 @@ pub async fn run(args: &CompareArgs, context: &Context) -> Result<ExitCode, Fail
         runner::write_whole(path, &outcome.to_html()).map_err(Failure::environment)?;
     }
     output::add_to_build_summary(&outcome.to_markdown());
-    Ok(ExitCode::from(outcome.exit() as u8))
+    Ok(outcome.exit().into())
 }
