@@ -139,7 +139,11 @@ async fn a_group_may_scale_but_one_of_its_nodes_must_take_work() {
 
         check.nomad.world().nodes.truncate(1);
         check.take("later").await;
-        expect(&check.compare("baseline later").await, 0, &[]);
+        let expected = ["drift: ready.batch: 2 ready in `baseline`, no nodes in `later`"];
+        expect(&check.compare("baseline later").await, 40, &expected);
+        expect(&check.compare("later baseline").await, 40, &[]);
+        let accepted = "baseline later --tolerance ready.batch=free";
+        expect(&check.compare(accepted).await, 0, &[]);
         expect(&check.compare("tonight later").await, 0, &[]);
     }
 }
@@ -205,8 +209,8 @@ async fn a_cluster_whose_nodes_nomad_has_forgotten_does_not_pass() {
     check.take("baseline").await;
     check.nomad.replace(0, "nodes", 200, json!([]));
     let expected = [
-        "; no node in `tonight` can take work",
-        "drift: ready: 2 nodes",
+        "; `tonight` has no node of `batch`",
+        "drift: ready.batch: 2 ready",
     ];
     expect(&check.tonight().await, 40, &expected);
 }
@@ -274,7 +278,11 @@ async fn a_node_that_is_down_counts_only_while_its_machine_runs() {
     expect(&check.tonight().await, 40, &expected);
 
     check.nomad.world().instances = 1;
-    expect(&check.tonight().await, 0, &[]);
+    let expected = [
+        "failed: 1 difference in",
+        "ready.batch: 2 ready in `baseline`, no nodes in",
+    ];
+    expect(&check.tonight().await, 40, &expected);
 }
 
 async fn a_machine_must_get_an_agent_unless_it_boots_or_the_baseline_has_its_group_without_one() {

@@ -1,17 +1,20 @@
-//! Finds the groups in which no node can take work, and the machines without an agent. A tolerance for sizes accepts
-//! neither, so they have their own keys: `ready.POOL.CLASS` and `no_agent.GROUP`.
+//! Finds the groups in which no node can take work or none is left, and the machines without an agent. A tolerance for
+//! sizes accepts neither, so they have their own keys: `ready.POOL.CLASS` and `no_agent.GROUP`.
 
-use rehearse_nomad::inventory::{NodeGroupStates, NodeStateCounts};
+use std::collections::BTreeMap;
+
+use rehearse_nomad::inventory::{NodeGroupStates, NodeStateCounts, group_name};
 use rehearse_nomad::readable::MachinesWithoutAgent;
 
-use super::cluster::ComparedCluster;
+use super::cluster::{ComparedAgent, ComparedCluster};
 use super::pair::Pair;
 use crate::compare::outcome::{Area, Kind, Row};
-use crate::lists::{first_few, quoted};
+use crate::lists::{first_few, quoted, tally};
 use crate::plural::counted;
 
 const READY: &str = "ready";
 const NO_AGENT: &str = "no_agent";
+const NO_WORK: &str = "no node of this group can take work";
 const NOT_KNOWN: &str = "not known";
 
 impl<'a> ComparedCluster<'a> {
@@ -25,8 +28,34 @@ impl<'a> ComparedCluster<'a> {
         self.details?.without_agent.as_deref()
     }
 
-    fn clients(&self) -> usize {
-        self.agents.iter().filter(|agent| agent.is_client).count()
+    /// Returns the groups that have a node which can take work, each with a description of its nodes. Without the
+    /// nodes' states, each client counts as such a node.
+    fn working_groups(&self) -> BTreeMap<String, String> {
+        if !self.node_groups().is_empty() {
+            let working = self
+                .node_groups()
+                .iter()
+                .filter(|nodes| nodes.states.has_ready());
+            return working
+                .map(|nodes| (nodes.group.clone(), nodes.states.to_string()))
+                .collect();
+        }
+
+        let clients = self.agents.iter().filter(|agent| agent.is_client);
+        let mut groups = BTreeMap::new();
+        for ((pool, class), count) in tally(clients.filter_map(|agent| agent.placement.as_ref())) {
+            let group = group_name(pool, class.as_deref().unwrap_or_default());
+            groups.insert(group, counted(count, "node"));
+        }
+        groups
+    }
+
+    /// A node that was not read may be the one that takes a group's work.
+    fn has_all_nodes(&self) -> bool {
+        let is_placed = |agent: &ComparedAgent<'_>| !agent.is_client || agent.placement.is_some();
+        self.details
+            .is_some_and(|details| details.machines.not_read.is_empty())
+            && self.agents.iter().all(is_placed)
     }
 }
 
@@ -47,7 +76,7 @@ impl Pair<'_> {
             // A cluster that has recovered since its baseline has not drifted.
             if !self.is_baseline(side) {
                 self.check_node_groups(side);
-                self.check_for_any_node(side);
+                self.check_for_lost_groups(side);
                 self.check_machines(side);
             }
         }
@@ -68,10 +97,7 @@ impl Pair<'_> {
             return;
         }
 
-        // A node that was not read may be the one that takes a group's work.
-        let has_all_nodes = cluster
-            .details
-            .is_some_and(|details| details.machines.not_read.is_empty());
+        let has_all_nodes = cluster.has_all_nodes();
         let mut stalled = Vec::new();
         for nodes in groups {
             if has_all_nodes && !nodes.states.has_ready() {
@@ -100,22 +126,42 @@ impl Pair<'_> {
         };
         let key = format!("{READY}.{}", nodes.group);
         let values = [nodes.states.to_string(), theirs];
-        self.add_difference(side, key, values, "no node of this group can take work");
+        self.add_difference(side, key, values, NO_WORK);
     }
 
-    /// Nomad forgets a node that is down after `node_gc_threshold`. Only the machines can then show that the cluster
-    /// has scaled to zero.
-    fn check_for_any_node(&mut self, side: usize) {
+    /// Returns whether a side must have all groups of the other one. Of two clusters, the baseline is the local one, or
+    /// else the first.
+    fn has_baseline(&self, side: usize) -> bool {
+        let (own, other) = (&self.clusters[side], &self.clusters[1 - side]);
+        self.is_baseline(1 - side) || own.is_live && (side == 1 || !other.is_live)
+    }
+
+    /// Nomad removes a node that is down after `node_gc_threshold`. Then only the baseline still has its group.
+    fn check_for_lost_groups(&mut self, side: usize) {
         let cluster = &self.clusters[side];
-        let expected = self.clusters[1 - side].clients();
-        let has_nodes = cluster.clients() > 0 || !cluster.node_groups().is_empty();
-        if has_nodes || expected == 0 || !cluster.is_live || cluster.without_agent().is_some() {
+        if !self.has_baseline(side) || !cluster.has_all_nodes() {
             return;
         }
 
-        let values = ["no nodes".to_owned(), counted(expected, "node")];
-        self.add_difference(side, READY.to_owned(), values, "no node can take work");
-        self.add_to_answer(format!("no node in {} can take work", self.labels[side]));
+        let mut lost = self.clusters[1 - side].working_groups();
+        let keys = lost.keys().map(|group| format!("{READY}.{group}"));
+        self.keys.seen.extend(keys);
+        for group in cluster.working_groups().keys() {
+            lost.remove(group);
+        }
+        // Those whose nodes cannot work have their own row.
+        for nodes in cluster.node_groups() {
+            lost.remove(&nodes.group);
+        }
+
+        for (group, theirs) in &lost {
+            let values = ["no nodes".to_owned(), theirs.clone()];
+            self.add_difference(side, format!("{READY}.{group}"), values, NO_WORK);
+        }
+        if !lost.is_empty() {
+            let (label, groups) = (&self.labels[side], quoted(lost.keys()));
+            self.add_to_answer(format!("{label} has no node of {groups}"));
+        }
     }
 
     fn check_machines(&mut self, side: usize) {

@@ -441,15 +441,18 @@ fn an_excuse_for_one_agent_does_not_cover_its_peers() {
 }
 
 #[test]
-fn a_controller_may_move_and_a_pool_scale_to_zero() {
+fn a_controller_may_move_but_a_pool_must_keep_a_node() {
     let controller = client(&[("/node/CSIControllerPlugins/ebs", json!({ "Healthy": true }))]);
     let batch = client(&[("/node/NodePool", json!("batch"))]);
     let before = inventory(LIVE, &[controller.clone(), client(&[]), batch]);
     let after = [client(&[]), controller, client(&[])];
-    assert_eq!(against_live(&before, &after[..2]).exit(), Exit::Passed);
+    assert_eq!(
+        keys(&against_live(&before, &after[..2]), Kind::Drift),
+        ["ready.batch"]
+    );
     assert_eq!(
         keys(&against_live(&before, &after), Kind::Drift),
-        ["client.node_pool"]
+        ["ready.batch", "client.node_pool"]
     );
 }
 
