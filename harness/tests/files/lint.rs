@@ -573,6 +573,10 @@ fn only_what_would_not_work_fails_the_gate_and_it_comes_first() {
         code == 40 && text.contains("did not run: neither"),
         "{text}"
     );
+    assert!(text.starts_with("failed: the cluster is at risk"), "{text}");
+    let base = fixtures().join("base");
+    let (code, text) = lint_command(&base, "--validate", dir);
+    assert!(code == 31 && text.starts_with("inconclusive: "), "{text}");
     let (code, text) = lint_command(dir, "--fail-on=broken", dir);
     assert!(
         code == 0 && text.contains("(2 places) [metadata-v1]"),
@@ -603,7 +607,7 @@ fn terraform_itself_checks_the_other_arguments_if_asked() {
         ),
         (
             "\"random_pet\" \"a\" {}",
-            0,
+            31,
             "did not run: Missing required provider",
         ),
     ] {

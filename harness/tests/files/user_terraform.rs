@@ -192,7 +192,11 @@ module "servers" {
     let expected =
         "servers and clients are unknown: `module.servers` is not downloaded: run `terraform get`";
     assert!(printed.starts_with(expected), "{printed}");
+    for options in [&["lint"][..], &["lint", "--fail-on=broken", "--sarif"]] {
+        assert_eq!(rehearse(dir.path(), options, &[]).0, Some(31));
+    }
     let (_, printed) = rehearse(dir.path(), &["lint"], &[]);
+    assert!(printed.starts_with("inconclusive: a module"), "{printed}");
     assert!(
         !printed.contains("0 errors") && printed.contains("terraform get"),
         "{printed}"

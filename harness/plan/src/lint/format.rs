@@ -34,9 +34,7 @@ fn write(findings: &[LintFinding], text: &mut EscapedLines) -> std::fmt::Result 
         }
     }
     // A missing module may contain everything that matters.
-    let has_missing_module = findings
-        .iter()
-        .any(|finding| finding.rule == super::unknown::NOT_DOWNLOADED);
+    let has_missing_module = findings.iter().any(LintFinding::is_missing_module);
     let count = |severity: LintSeverity| {
         let name = severity_name(severity);
         match findings

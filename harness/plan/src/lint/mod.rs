@@ -146,6 +146,12 @@ impl LintFinding {
     pub fn is_broken(&self) -> bool {
         self.severity == LintSeverity::Error && self.effect <= LintImpact::Jobs
     }
+
+    /// Returns whether it reports a module that is not downloaded. That may contain the whole cluster.
+    #[must_use]
+    pub fn is_missing_module(&self) -> bool {
+        self.rule == unknown::NOT_DOWNLOADED
+    }
 }
 
 /// All rules, with a table for each topic.

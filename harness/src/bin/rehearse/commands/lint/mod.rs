@@ -8,10 +8,10 @@ use std::process::ExitCode;
 use clap::ValueEnum;
 use nomad_harness::failure::Failure;
 use nomad_harness::from::values::report_missing;
-use rehearse_nomad::exit::Exit;
 use rehearse_nomad::listing::{self, UnreadFileReason};
 use rehearse_plan::job_check::{JobFileToCheck, is_job_file};
 use rehearse_plan::lint::{self, LintFinding, LintSeverity};
+use rehearse_scenario::report::Verdict;
 
 use crate::context::Context;
 use crate::options::values::SourceArgs;
@@ -21,7 +21,7 @@ use crate::print::terminal::TerminalPrinter;
 /// Find mistakes in a Terraform configuration for AWS and in its jobs.
 ///
 /// To accept a finding, put this comment on its line or the line above: `# rehearse:ignore RULE
-/// reason`. Exit code 40 if there are errors; see `--fail-on`.
+/// reason`. Exit code 40 if there are errors, and 31 if a module is missing or `--validate` cannot run.
 #[derive(clap::Args)]
 pub struct LintArgs {
     #[command(flatten)]
@@ -57,6 +57,23 @@ enum FailOn {
     Warning,
 }
 
+impl FailOn {
+    fn verdict(self, finding: &LintFinding) -> Verdict {
+        let fails = match self {
+            Self::Broken => finding.is_broken(),
+            Self::Error => finding.severity == LintSeverity::Error,
+            Self::Warning => finding.severity <= LintSeverity::Warning,
+        };
+        if fails {
+            Verdict::Failed
+        } else if finding.is_missing_module() {
+            Verdict::Inconclusive
+        } else {
+            Verdict::Passed
+        }
+    }
+}
+
 /// Runs the command.
 pub fn run(args: &LintArgs, context: &Context) -> Result<ExitCode, Failure> {
     if args.rules {
@@ -69,19 +86,30 @@ pub fn run(args: &LintArgs, context: &Context) -> Result<ExitCode, Failure> {
         report_missing(&configuration, &args.source.dir, &TerminalPrinter::DETAILED);
     }
     let mut findings = lint::check(&configuration, &cluster, &jobs(args)?);
+    let mut of_checks = Verdict::Passed;
     if args.validate {
         match validate::findings(&args.source.dir, &context.environment) {
             Ok(refused) => drop(findings.splice(0..0, refused)),
             Err(why) => {
-                output::message(&format!("warning: `terraform validate` did not run: {why}"))
+                output::message(&format!("error: `terraform validate` did not run: {why}"));
+                of_checks = Verdict::Inconclusive;
             }
         }
     }
+
+    let of_findings = findings.iter().map(|finding| args.fail_on.verdict(finding));
+    let verdict = Verdict::combine(of_findings.chain([of_checks]));
     match context.format {
         _ if args.sarif => output::json(&lint::sarif(&findings)),
         OutputFormat::Json => output::json(&findings),
-        OutputFormat::Text if args.verbose => output::text(lint::text(&findings).trim_end()),
-        OutputFormat::Text => show(&findings),
+        OutputFormat::Text => {
+            output::line(&headline(verdict, &findings));
+            if args.verbose {
+                output::text(lint::text(&findings).trim_end());
+            } else {
+                show(&findings);
+            }
+        }
     }
     if !args.validate
         && !args.sarif
@@ -92,12 +120,22 @@ pub fn run(args: &LintArgs, context: &Context) -> Result<ExitCode, Failure> {
             "`terraform validate` did not run, so most arguments were not checked: add --validate",
         );
     }
-    let fails = findings.iter().any(|finding| match args.fail_on {
-        FailOn::Broken => finding.is_broken(),
-        FailOn::Error => finding.severity == LintSeverity::Error,
-        FailOn::Warning => finding.severity <= LintSeverity::Warning,
-    });
-    Ok(output::exit_if(fails, Exit::Findings))
+    Ok(verdict.exit_with_findings().into())
+}
+
+fn headline(verdict: Verdict, findings: &[LintFinding]) -> String {
+    let meaning = match verdict {
+        Verdict::Failed if findings.iter().any(LintFinding::is_broken) => {
+            "the cluster or a job would not work"
+        }
+        Verdict::Failed => "the cluster is at risk, although nothing is sure to stop it or a job",
+        Verdict::Passed => "found nothing that is sure to stop the cluster or a job",
+        _ if findings.iter().any(LintFinding::is_missing_module) => {
+            "a module is not downloaded, and was not checked"
+        }
+        _ => "`terraform validate` did not run",
+    };
+    format!("{verdict}: {meaning}")
 }
 
 /// The rules whose findings only report an unknown value.
@@ -109,14 +147,7 @@ fn show(findings: &[LintFinding]) {
         .iter()
         .cloned()
         .partition(|finding| UNKNOWN_VALUE.contains(&finding.rule));
-    let mut text = match others.iter().filter(|finding| finding.is_broken()).count() {
-        0 if others.is_empty() => String::new(),
-        0 => "Found nothing that is sure to stop the cluster or a job. The following is advice.\n"
-            .to_owned(),
-        _ => "The cluster or a job would not work. The reasons come first, and then advice.\n"
-            .to_owned(),
-    };
-    text += &lint::text(&lint::folded(&others));
+    let mut text = lint::text(&lint::folded(&others));
     match unknown.len() {
         0 => {}
         1 => text.push_str("1 value is unknown and was not checked: --verbose shows it"),
