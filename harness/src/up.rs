@@ -2,7 +2,7 @@
 
 use rehearse_cluster::local::{ClusterRequest, LocalCluster};
 use rehearse_first_boot::from_terraform::ConfigurationCoverage;
-use rehearse_nomad::target::Target as _;
+use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 
 use crate::deploy::UserJobFiles;
 use crate::failure::Failure;
@@ -18,18 +18,10 @@ pub struct ReadyCluster {
 }
 
 impl ReadyCluster {
-    /// Returns why it does not show that the same cluster comes up with real Nomad on AWS.
-    pub fn weakness(&self) -> Option<String> {
-        let simulated = self
-            .cluster
-            .engine()
-            .simulated
-            .then_some("the agents are simulated");
-        self.coverage
-            .as_ref()
-            .and_then(ConfigurationCoverage::weakness)
-            .or(simulated)
-            .map(str::to_owned)
+    /// Returns the findings of the kind [`RunFindingKind::Assumed`] of its configuration's boot.
+    pub fn assumptions(&self) -> impl Iterator<Item = &RunFinding> {
+        let all = self.coverage.iter().flat_map(|coverage| &coverage.assumed);
+        all.filter(|finding| finding.kind == RunFindingKind::Assumed)
     }
 }
 

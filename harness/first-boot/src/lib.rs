@@ -50,7 +50,7 @@ pub use self::log::{ShimCall, ShimCallKind};
 pub use self::scripts::{installs_nomad, nothing_to_run};
 pub use self::subjects::subjects;
 pub use self::text::{ended, outcome, render};
-pub use self::usual::{usual_configuration, usual_configuration_of_both};
+pub use self::usual::usual_configuration;
 
 /// Returns the missing programs, users and files that made the user data fail.
 #[must_use]

@@ -50,12 +50,6 @@ fn configuration(path: &str, subject: &BootableMachine) -> String {
     }
 }
 
-/// Returns the usual configuration of a server that is also a client.
-#[must_use]
-pub fn usual_configuration_of_both(servers: &str) -> String {
-    usual_configuration(Role::Server, servers) + &usual_configuration(Role::Client, servers)
-}
-
 /// Returns the usual configuration of an agent, in a cluster with this number of servers.
 #[must_use]
 pub fn usual_configuration(role: Role, servers: &str) -> String {

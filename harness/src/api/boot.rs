@@ -4,7 +4,6 @@ use futures::future::BoxFuture;
 use rehearse_cluster::cluster::disclose;
 use rehearse_cluster::local::ClusterRequest;
 use rehearse_cluster::{Cluster, ClusterBuilder};
-use rehearse_nomad::exit::Exit;
 use rehearse_nomad::spec::Role;
 
 use super::test_host::{TestHost, for_test, print};
@@ -48,12 +47,6 @@ impl Terraform {
         let coverage = coverage.expect("it has a configuration");
         let adoption = cluster.inner().record().spec.adoption.as_ref();
         let tested = differences::tested(adoption.expect("it has agents"), &coverage, true);
-        if let Some(why) = coverage.weakness() {
-            return Err(Failure::not_passed(
-                Exit::Inconclusive,
-                format!("{why}\n{tested}"),
-            ));
-        }
         print(&tested);
         for assumed in &coverage.assumed {
             disclose(&format!("assumed: {}", assumed.text));

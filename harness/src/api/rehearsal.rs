@@ -200,14 +200,9 @@ impl Rehearsal {
         if let Some(jobs_under_test) = &inputs.watched {
             jobs_under_test.files.add_companions(&mut new.request);
         }
-        let weak_boot = new.weak_boot();
         let engine = test.setup.connect().await?;
         let clusters = ClusterSource::New { engine, new };
-        let outcome = self.play(inputs, &clusters, &test).await?;
-        match weak_boot {
-            Some(why) => Err(Failure::not_passed(Exit::Inconclusive, why)),
-            None => Ok(outcome),
-        }
+        self.play(inputs, &clusters, &test).await
     }
 
     /// Runs the scenario on this cluster. Afterwards, its faults are healed and its jobs are removed.

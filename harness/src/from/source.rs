@@ -17,6 +17,7 @@ use rehearse_first_boot::recording::FailedStart;
 use rehearse_first_boot::verdict::BootFinding as _;
 use rehearse_nomad::agent_config::originals;
 use rehearse_nomad::companion::Product;
+use rehearse_nomad::exit::Exit;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::spec::{Adoption, Arch};
 use rehearse_scenario::runner::UserAgentConfig;
@@ -33,8 +34,9 @@ impl Terraform {
         host: &CallingProgram<'_>,
     ) -> Result<(ClusterDraft<'_>, BootResults, BootSummary), Failure> {
         let Self { dir, settings } = self;
+        let read = settings.values.read_counted(dir, false, host.printer);
         let (configuration, mut aws, notes) =
-            settings.values.read_counted(dir, false, host.printer)?;
+            read.map_err(|failure| self.doubt_or(failure, host))?;
         aws.name_images(&settings.named_images, dir)
             .map_err(Failure::input)?;
         let options = FromOptions {
@@ -70,6 +72,16 @@ impl Terraform {
         }
         let booted = bench.read_agent_files(machines, dir, &mut results).await?;
         Ok((draft, results, booted))
+    }
+
+    /// A configuration that only lacks the values of variables is not invalid, but its boot cannot be told.
+    fn doubt_or(&self, failure: Failure, host: &CallingProgram<'_>) -> Failure {
+        let values = &self.settings.values;
+        if !self.dir.is_dir() || values.read(&self.dir, true, host.printer).is_err() {
+            return failure;
+        }
+        let doubt = RunFindingKind::Doubt.with(failure.to_string());
+        Failure::not_passed(Exit::Inconclusive, doubt.verdict())
     }
 
     /// Returns the files that the user data writes for the agents. Starts no agent.
@@ -116,7 +128,7 @@ pub struct ExecutedConfiguration {
     pub coverage: ConfigurationCoverage,
     pub agent_files: Vec<UserAgentConfig>,
     pub machines: Result<Arc<ConfigurationBoot>, RunFinding>,
-    /// Whether agents were started and did not come up. With `--keep`, they are still there.
+    /// Whether agents were started, and the boot has not passed. With `--keep`, they are still there.
     has_failed_cluster: bool,
 }
 
@@ -161,7 +173,8 @@ impl ExecutedConfiguration {
         })
     }
 
-    /// Boots the agents as they are written. Returns their cluster if the user wants to keep it.
+    /// Boots the agents as they are written. Returns their cluster if the user wants to keep it. A boot that fails or
+    /// cannot be judged is an error, unless the user allows that.
     pub async fn boot(
         &mut self,
         Terraform { settings, .. }: &Terraform,
@@ -175,25 +188,35 @@ impl ExecutedConfiguration {
             started = Box::pin(self.start(request, host)).await?;
         }
         store_recording(&self.results, host)?;
-        match started {
-            Ok(cluster) if settings.as_written => return Ok(Some(cluster)),
-            Ok(cluster) => cluster.tear_down(&ProgressReporter::silent()).await?,
-            Err(problem)
-                if settings.as_written || problem.is_fatal() && !settings.allow_failed_boot =>
-            {
-                return Err(FromError::Boot(problem).into());
-            }
-            Err(problem) => {
-                if self.has_failed_cluster {
-                    // The secured cluster has the same settings, and may take until its timeout.
-                    host.printer.message(&format!(
-                        "warning: {}",
-                        problem.text.lines().next().unwrap_or_default()
-                    ));
+
+        let problem = match (started, self.coverage.problem.take()) {
+            (Ok(cluster), None) if settings.as_written => return Ok(Some(cluster)),
+            (Ok(cluster), doubt) => {
+                self.has_failed_cluster = doubt.is_some() && request.options.keep;
+                if !self.has_failed_cluster {
+                    cluster.tear_down(&ProgressReporter::silent()).await?;
                 }
-                self.coverage.problem = Some(problem);
+                doubt
             }
+            (Err(problem), _) => Some(problem),
+        };
+        let Some(problem) = problem else {
+            return Ok(None);
+        };
+        if settings.as_written || !settings.allow_failed_boot {
+            return Err(FromError::Boot(problem).into());
         }
+
+        if self.has_failed_cluster {
+            // The secured cluster has the same settings, and may take until its timeout.
+            let first_line = problem.text.lines().next().unwrap_or_default();
+            host.printer.message(&format!("warning: {first_line}"));
+        }
+        self.coverage.problem = Some(problem);
+        let assumed = "the machines come up on AWS, because of `--allow-failed-boot`";
+        self.coverage
+            .assumed
+            .insert(0, RunFindingKind::Assumed.with(assumed));
         self.remove_kept(request, host).await?;
         Ok(None)
     }

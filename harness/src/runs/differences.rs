@@ -18,7 +18,6 @@ pub fn tested(adoption: &Adoption, coverage: &ConfigurationCoverage, verbose: bo
     if let Some(problem) = &coverage.problem {
         lines.push(RunFindingKind::Warning.with(problem.verdict()).to_string());
     }
-    lines.extend(coverage.flaws.iter().map(ToString::to_string));
     lines.push(
         RunFindingKind::Tested
             .with(coverage.tested.join("; "))

@@ -70,11 +70,6 @@ impl NewClusters {
         });
         Ok(source.agent_files)
     }
-
-    /// Returns why the boot proves too little.
-    pub(crate) fn weak_boot(&self) -> Option<&'static str> {
-        self.from.as_ref()?.coverage.weakness()
-    }
 }
 
 impl BootedConfiguration {
@@ -104,14 +99,7 @@ impl BootedConfiguration {
             ];
         };
         let coverage = self.coverage.clone().with_engine(cluster.record());
-        let weakness = coverage
-            .weakness()
-            .map(|why| RunFindingKind::Warning.with(why));
         let mut findings = Vec::from_iter(coverage.problem.map(as_warning));
-        findings.extend(coverage.flaws);
-        if findings.is_empty() {
-            findings.extend(weakness);
-        }
         let changes = adoption
             .agents
             .iter()
@@ -128,8 +116,6 @@ impl BootedConfiguration {
 /// The user has allowed a boot that fails, so it does not fail the run. A warning has one line.
 fn as_warning(mut problem: RunFinding) -> RunFinding {
     problem.text = Vec::from_iter(problem.verdict().lines().map(str::trim)).join("; ");
-    if problem.is_fatal() {
-        problem.kind = RunFindingKind::Warning;
-    }
+    problem.kind = RunFindingKind::Warning;
     problem
 }

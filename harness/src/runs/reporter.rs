@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, MutexGuard, OnceLock};
+use std::sync::{Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 use std::{fs, io};
 
@@ -67,8 +67,6 @@ pub struct Reporter {
     begun: Mutex<BTreeSet<usize>>,
     /// When the files were last written, and how long that took.
     written: Mutex<Option<(Instant, Duration)>>,
-    /// Why the boot of `--from` proves too little.
-    pub(crate) weak_boot: OnceLock<&'static str>,
     outcomes: Mutex<JobOutcomes>,
 }
 
@@ -84,7 +82,6 @@ pub struct RunsSummary {
     pub worker_exit: Exit,
     pub is_verbose: bool,
     pub jobs: JobOutcomes,
-    weak_boot: Option<&'static str>,
 }
 
 impl RunsSummary {
@@ -96,7 +93,7 @@ impl RunsSummary {
 
     /// Returns why these runs did not test everything on real Nomad.
     pub fn weaknesses(&self) -> Vec<String> {
-        let mut weaknesses = Vec::from_iter(self.weak_boot.map(str::to_owned));
+        let mut weaknesses = Vec::new();
         if self.reports.iter().any(|report| report.engine.simulated) {
             weaknesses.push("the agents were simulated".to_owned());
         }
@@ -147,7 +144,6 @@ impl Reporter {
             cancelled: Mutex::default(),
             begun: Mutex::default(),
             written: Mutex::default(),
-            weak_boot: OnceLock::new(),
             outcomes: Mutex::new(jobs),
         };
         reporter.update_files();
@@ -322,7 +318,6 @@ impl Reporter {
             reports,
             page,
             is_verbose: self.printer.is_verbose(),
-            weak_boot: self.weak_boot.get().copied(),
         }
     }
 

@@ -136,9 +136,6 @@ pub async fn run_all(
     let jobs = match options.clusters {
         ClusterSource::Existing { .. } => 1,
         ClusterSource::New { new, engine } => {
-            if let Some(why) = new.weak_boot() {
-                options.reporter.weak_boot.get_or_init(|| why);
-            }
             new.fit_version(&runs, options.watched);
             let machine = engine.report().await?;
             let sizes = runs.iter().map(|run| options.clusters.size_for(run));

@@ -388,26 +388,11 @@ async fn the_verdict_comes_first_and_fits_on_a_screen() {
     let main = "resource \"aws_instance\" \"nomad_server\" {\n  ami = \"my-nomad-1\"\n}\n";
     std::fs::write(scratch.path().join("main.tf"), main).unwrap();
     let dir = scratch.path().to_str().unwrap();
-    let (code, out, err) = sandbox
-        .run(&[
-            "up",
-            "short",
-            "--from",
-            dir,
-            "--engine",
-            "simulator",
-            "--strict",
-        ])
-        .await;
+    let up = ["up", "short", "--from", dir, "--engine", "simulator"];
+    let (code, out, err) = sandbox.run(&up).await;
     assert!(
-        code == 31 && err.contains("no agent has your configuration"),
+        code == 31 && err.contains("is configured by the image `my-nomad-1`"),
         "{code}: {out}{err}"
     );
-    sandbox.run_ok(&["down", "short"]).await;
-    assert!(
-        out.contains("tested: nothing of your agents")
-            && out.contains("no agent has it")
-            && !out.contains("is ready"),
-        "{out}"
-    );
+    sandbox.assert_nothing_left("short").await;
 }

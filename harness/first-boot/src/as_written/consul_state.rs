@@ -74,9 +74,8 @@ impl ConfigurationBoot {
                     "your Consul {how}, {} s after Nomad has come up",
                     WITHIN.as_secs()
                 );
-                coverage
-                    .flaws
-                    .push(RunFindingKind::Warning.with(text).hiding(&self.secrets));
+                let flaw = RunFindingKind::Warning.with(text).hiding(&self.secrets);
+                coverage.problem.get_or_insert(super::failing_part(flaw));
             }
             Err(Trouble::Refused(why)) => {
                 coverage.add_unproven(what, Some(&self.secrets.hidden(&why)))

@@ -360,8 +360,7 @@ fn has_hidden_effects(call: &ShimCall) -> bool {
 impl BootedAgent {
     /// Returns why it may fail on AWS, although it works here.
     pub(super) fn doubt_about_success(&self) -> Option<RunFinding> {
-        let guess = self.boot.image.as_ref().filter(|image| image.is_guess);
-        let missing = self.boot.other_program().or_else(|| guess?.doubt.clone())?;
+        let missing = self.boot.other_program()?;
         let finding =
             finding::RunFindingKind::Doubt.with(format!("`{}` comes up here", self.machine.name));
         Some(finding.on(&self.machine).excused_by(Some(missing)))

@@ -108,6 +108,8 @@ pub struct ConfigurationBoot {
     pub is_kept: bool,
     /// Parts that `lint` finds broken, and without which the machines have started their agents.
     pub(crate) flaws: Vec<RunFinding>,
+    /// What `lint` says against the start, and no boot can show.
+    pub(crate) doubt_of_lint: Option<RunFinding>,
     unknown_images: UnknownImages,
     agents: BTreeMap<AgentName, BootedAgent>,
     /// The machines that only run a server of Consul.
@@ -183,6 +185,7 @@ impl ConfigurationBoot {
         Ok(Self {
             is_kept: false,
             flaws: Vec::new(),
+            doubt_of_lint: None,
             unknown_images: unknown_images.clone(),
             has_network_acls: kinds.any(|kind| kind.contains("network_acl")),
             consul: Consul::LeftOut(
@@ -255,9 +258,18 @@ impl ConfigurationBoot {
             agent
                 .failure_after_start()
                 .or_else(|| agent.doubt_about_success())
-        })?;
-        Some(self.unknown_images.weigh(problem).hiding(&self.secrets))
+        });
+        let of_agent = problem.map(|problem| self.unknown_images.weigh(problem));
+        let of_part = self.flaws.first().cloned().map(failing_part);
+        let doubt = self.doubt_of_lint.clone().or(of_agent).or(of_part)?;
+        Some(doubt.hiding(&self.secrets))
     }
+}
+
+/// Returns the doubt about a cluster whose agents do not need a part that fails. Its jobs may.
+fn failing_part(mut flaw: RunFinding) -> RunFinding {
+    flaw.kind = RunFindingKind::Doubt;
+    flaw.after("its agents start, but a part of it fails: ")
 }
 
 fn refused_together(

@@ -61,12 +61,9 @@ impl ConfigurationBoot {
             "the user data and the start of {0} of {0} agents, as written{how}",
             coverage.own_agents
         )];
-        if coverage.problem.is_none() {
-            coverage.problem = self.doubt_after_start();
-        }
+        coverage.problem = self.doubt_after_start();
         coverage.not_tested.clear();
-        coverage.assumed = self.assumptions();
-        coverage.flaws.clone_from(&self.flaws);
+        coverage.assumed.extend(self.assumptions());
         coverage.forced.clone_from(forced);
         self.cover_joining(coverage, record, forced);
         self.cover_secrets(coverage);

@@ -115,15 +115,17 @@ pub(super) fn summarize(
             }
         }
     }
-    let configured = configured_elsewhere::configure_others(cluster, dir, &no_agents, &mut summary);
+    let configured = configured_elsewhere::find(cluster, dir, &no_agents, &summary);
+    summary.configured_elsewhere.extend(configured);
+    let elsewhere = &summary.configured_elsewhere;
     // A script that fails still gets its line.
-    summary.boots.retain(|address, boot| {
-        !boot.ran.is_well() || !configured.contains(address) && !summary.usual.contains(address)
-    });
-    left_out.retain(|(address, _)| !configured.contains(address));
-    others.retain(|address| !configured.contains(address));
+    summary
+        .boots
+        .retain(|address, boot| !boot.ran.is_well() || !elsewhere.contains_key(address));
+    left_out.retain(|(address, _)| !elsewhere.contains_key(address));
+    others.retain(|address| !elsewhere.contains_key(address));
     // If no machine has an agent, the configuration is wrong, so none is left out.
-    if summary.executed > 0 || !configured.is_empty() {
+    if summary.executed > 0 || !elsewhere.is_empty() {
         cluster
             .machines
             .retain(|machine| !others.contains(&machine.address));
@@ -132,7 +134,6 @@ pub(super) fn summarize(
             summary.notes.push((address, note.to_owned()));
         }
     }
-    configured_elsewhere::configure_failed(cluster, &mut summary);
     summary
         .not_executed
         .extend(left_out.into_iter().map(|(_, line)| line));

@@ -1,30 +1,26 @@
-//! Finds agents that are configured by something that does not run here, such as Ansible, and gives them the usual
-//! configuration of their role.
+//! Finds agents that are configured by something that does not run here, such as Ansible. Nothing can be said of them.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use rehearse_nomad::spec::Role;
 use rehearse_plan::aws::{AwsCluster, PackerImage, PlannedMachine, playbook_near, runs_ansible};
 
 use super::no_agent::{NoAgent, NoAgents};
 use super::summary::BootSummary;
-use crate::{installs_nomad, usual_configuration, usual_configuration_of_both};
+use crate::installs_nomad;
 
-/// Where the configuration is written.
-const FILE: &str = "/etc/nomad.d/nomad.hcl";
-
-/// Configures the agents whose machines got no configuration, if Ansible or an image that is not here configures them.
-/// `dir` is the folder of the Terraform configuration. Returns the addresses of these machines.
-pub(super) fn configure_others(
+/// Returns what configures the agents whose machines got no configuration, if that is Ansible or an image that is not
+/// here, by the addresses of these machines. `dir` is the folder of the Terraform configuration.
+pub(super) fn find(
     cluster: &mut AwsCluster,
     dir: &Path,
     no_agents: &NoAgents,
-    summary: &mut BootSummary,
-) -> Vec<String> {
-    let mut configured = Vec::new();
+    summary: &BootSummary,
+) -> BTreeMap<String, String> {
+    let mut found = BTreeMap::new();
     if !cluster.machines.iter().any(lacks_agent) {
-        return configured;
+        return found;
     }
     let near = Near::find(cluster, dir);
     // If the whole template has run, nothing else configures the agent.
@@ -37,87 +33,23 @@ pub(super) fn configure_others(
         near.configures(machine, no_agents.get(&machine.address))
             .filter(|_| !is_built(machine) || runs_ansible(machine))
     };
-    let note = cluster.assume_roles(|machine| configures(machine).is_some());
-    summary.assumed_roles = note;
-    let servers = cluster.assumed_servers().to_string();
-    let has_clients = cluster.of_role(Role::Client).next().is_some();
-    let region = common_region(cluster);
-    for machine in &mut cluster.machines {
-        let Some(role) = machine.role.filter(|_| lacks_agent(machine)) else {
-            continue;
-        };
-        let Some(by) = configures(machine) else {
-            continue;
-        };
-        let text = if machine.has_assumed_role() && !has_clients {
-            usual_configuration_of_both(&servers)
-        } else {
-            usual_configuration(role, &servers)
-        };
-        let note = if machine.agent.executed && !machine.agent.is_empty() {
-            let expected = machine.agent.get("server.bootstrap_expect").is_some();
-            let text: Vec<&str> = text
-                .lines()
-                .filter(|line| !expected || !line.contains("bootstrap_expect"))
-                .collect();
-            machine.agent.add(&[(FILE.to_owned(), text.join("\n"))]);
-            format!(
-                "its user data does not enable its agent as a server or client, so {by} must do that: assumed a {role}"
-            )
-        } else {
-            machine.booted(&[(FILE.to_owned(), format!("{region}{text}"))]);
-            summary.usual.push(machine.address.clone());
-            format!(
-                "{by} configures its agent, which does not run here, so it has the usual configuration of a {role}"
-            )
-        };
-        summary.notes.push((machine.address.clone(), note));
-        summary.made_up_files.insert(FILE.to_owned());
-        summary.image_joins = true;
-        configured.push(machine.address.clone());
-    }
-    configured
-}
 
-/// Gives the secured cluster an agent for each machine whose boot has left none. The verdict says why.
-pub(super) fn configure_failed(cluster: &mut AwsCluster, summary: &mut BootSummary) {
-    let servers = cluster.assumed_servers().to_string();
-    let region = common_region(cluster);
-    for machine in &mut cluster.machines {
-        if let Some(role) = machine.role
-            && let Some(why) = &machine.agent.failed
-            && summary.boots.contains_key(&machine.address)
-        {
-            summary.not_executed.push(format!(
-                "`{}` has the usual configuration of a {role}: {why}",
-                machine.address
-            ));
-            let text = region.clone() + &usual_configuration(role, &servers);
-            machine.booted(&[(FILE.to_owned(), text)]);
-            summary.usual.push(machine.address.clone());
-            summary.made_up_files.insert(FILE.to_owned());
-            summary.image_joins = true;
+    cluster.assume_roles(|machine| configures(machine).is_some());
+    for machine in &cluster.machines {
+        if machine.role.is_some() && lacks_agent(machine) {
+            found.extend(configures(machine).map(|by| (machine.address.clone(), by)));
         }
     }
+    found
 }
 
-/// Returns the line with the region that the other agents have, if they have one.
-fn common_region(cluster: &AwsCluster) -> String {
-    let mut regions = cluster
-        .machines
-        .iter()
-        .filter_map(|machine| machine.agent.text("region"));
-    let region = regions.next().filter(|region| !region.contains('$'));
-    region.map_or_else(String::new, |region| format!("region = {region:?}\n"))
-}
-
-/// Gives the machines of a cluster roles if only a playbook or a template near `dir` shows that they run Nomad. Returns
-/// a note about it.
-pub fn assume_roles(cluster: &mut AwsCluster, dir: &Path) -> Option<String> {
+/// Gives the machines of a cluster roles if only a playbook or a template near `dir` shows that they run Nomad, so that
+/// they are not left out.
+pub fn assume_roles(cluster: &mut AwsCluster, dir: &Path) {
     let near = Near::find(cluster, dir);
     cluster.assume_roles(|machine| {
         machine.user_data.is_absent() && near.configures(machine, None).is_some()
-    })
+    });
 }
 
 /// Returns whether no file enables a machine's agent. Its user data may complete a configuration that is in its image.
@@ -178,7 +110,7 @@ impl Near {
                 is_by_image.then(|| format!("its image (`{}`)", template.template.display()))
             }
             (_, Some(file)) if file.starts_with('/') || is_nomads => Some(format!(
-                "its own image, which contains `{file}` (`--boot-image REFERENCE` runs it in such an image),"
+                "its own image, which contains `{file}` (`--boot-image REFERENCE` runs it in such an image)"
             )),
             _ if is_silent && is_nomads => Some(format!("the image `{image}`")),
             _ => None,
@@ -206,47 +138,40 @@ mod tests {
 
     use super::*;
 
-    fn configured(text: &str, playbook: &str) -> Vec<Option<bool>> {
+    fn is_found(text: &str, playbook: &str) -> bool {
         let scratch = tempfile::tempdir().unwrap();
         std::fs::create_dir(scratch.path().join(".git")).unwrap();
         std::fs::write(scratch.path().join("main.tf"), text).unwrap();
         std::fs::write(scratch.path().join("site.yml"), playbook).unwrap();
         let configuration = read(scratch.path(), &VariableInputs::default()).unwrap();
         let mut cluster = AwsCluster::of(&configuration, scratch.path());
-        configure_others(
+        !find(
             &mut cluster,
             scratch.path(),
             &NoAgents::new(),
-            &mut BootSummary::default(),
-        );
-        let machines = cluster.machines.iter();
-        machines
-            .map(|machine| machine.agent.flag("server.enabled"))
-            .collect()
+            &BootSummary::default(),
+        )
+        .is_empty()
     }
 
     #[test]
-    fn agents_that_ansible_configures_have_the_usual_configuration() {
+    fn agents_that_ansible_an_image_or_windows_configures_are_found() {
         let server = "resource \"aws_instance\" \"nomad_server\" {}\n";
         let playbook = "- hosts: all\n  roles:\n    - nomad\n";
-        assert_eq!(configured(server, playbook), [Some(true)]);
-        assert_eq!(configured(server, "a: b\n"), [None]);
+        assert!(is_found(server, playbook));
+        assert!(!is_found(server, "a: b\n"));
         let image = "resource \"aws_instance\" \"nomad_server\" {\n  ami = \"my-nomad-1\"\n}\n";
-        assert_eq!(configured(image, ""), [Some(true)]);
+        assert!(is_found(image, ""));
         let windows = "resource \"aws_instance\" \"nomad_server\" {\n  user_data = \"<powershell>a</powershell>\"\n}\n";
-        assert_eq!(configured(windows, ""), [Some(true)]);
+        assert!(is_found(windows, ""));
         // Its own configuration counts.
         let own = "resource \"aws_instance\" \"server\" {\n  user_data = <<EOF\n#!/bin/sh\n\
                    cat > /etc/nomad.d/a.hcl <<X\nclient { enabled = true }\nX\nEOF\n}\n";
-        assert_eq!(configured(own, playbook), [None]);
+        assert!(!is_found(own, playbook));
     }
 
-    /// Returns the role that each agent has after its user data ran, or failed for a reason.
-    fn completed(
-        text: &str,
-        written: &[(&str, &str)],
-        failed: Option<&NoAgent>,
-    ) -> Vec<Option<Role>> {
+    /// Returns whether the agent is configured elsewhere, after its user data ran, or failed for a reason.
+    fn is_found_after(text: &str, written: &[(&str, &str)], failed: Option<&NoAgent>) -> bool {
         let scratch = tempfile::tempdir().unwrap();
         std::fs::create_dir(scratch.path().join(".git")).unwrap();
         std::fs::write(scratch.path().join("main.tf"), text).unwrap();
@@ -261,14 +186,13 @@ mod tests {
             }
             no_agents.extend(failed.map(|why| (machine.address.clone(), why.clone())));
         }
-        configure_others(
+        !find(
             &mut cluster,
             scratch.path(),
             &no_agents,
-            &mut BootSummary::default(),
-        );
-        let machines = cluster.machines.iter();
-        machines.map(|machine| machine.agent.role()).collect()
+            &BootSummary::default(),
+        )
+        .is_empty()
     }
 
     fn machine(ami: &str, user_data: &str) -> String {
@@ -287,12 +211,12 @@ mod tests {
         };
         let own = text("\"ami-1\"");
         let file = failed("/opt/setup.sh");
-        assert_eq!(completed(&own, &[], Some(&file)), [Some(Role::Server)]);
+        assert!(is_found_after(&own, &[], Some(&file)));
         // A program may be missing only here.
-        assert_eq!(completed(&own, &[], Some(&failed("jq"))), [None]);
+        assert!(!is_found_after(&own, &[], Some(&failed("jq"))));
         // Ubuntu's image has no such file.
         let ubuntu = text("data.aws_ami.ubuntu.id");
-        assert_eq!(completed(&ubuntu, &[], Some(&file)), [None]);
+        assert!(!is_found_after(&ubuntu, &[], Some(&file)));
     }
 
     #[test]
@@ -302,9 +226,9 @@ mod tests {
             "server {\n  bootstrap_expect = 3\n}\n",
         )];
         let own = machine("\"ami-1\"", "systemctl restart nomad");
-        assert_eq!(completed(&own, &written, None), [Some(Role::Server)]);
+        assert!(is_found_after(&own, &written, None));
         // An image without Nomad has no configuration either.
         let installs = machine("\"ami-1\"", "apt-get install -y nomad");
-        assert_eq!(completed(&installs, &written, None), [None]);
+        assert!(!is_found_after(&installs, &written, None));
     }
 }

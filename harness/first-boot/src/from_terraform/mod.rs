@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use rehearse_nomad::finding::RunFinding;
+use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::spec::{Adoption, ClusterSpec, Role, Substitution};
 use rehearse_plan::aws::{
     AwsCluster, PlannedMachine, adopt, cloud_join_with_consul, joined_by_script,
@@ -62,13 +62,16 @@ pub enum FromError {
     /// Its agents would not find each other.
     #[error("{}", .0.verdict())]
     NoJoin(RunFinding),
-    /// It does not come up as it is written.
+    /// It does not come up as it is written, or that cannot be told.
     #[error("{}", .0.verdict())]
     Boot(RunFinding),
+    /// The same, and the settings of an agent are not known or cannot be used. So no option gives a cluster.
+    #[error("{}", .0.verdict())]
+    NoSettings(RunFinding),
     /// An option names a machine or a region that it does not have.
     #[error("{0}")]
     WrongOption(String),
-    /// Its machines are no cluster that can be started here.
+    /// It has no machine that runs Nomad.
     #[error("{}", lines.join("\n  "))]
     NoCluster { dir: PathBuf, lines: Vec<String> },
 }
@@ -83,6 +86,7 @@ impl FromError {
             }
             Self::NoJoin(finding) => finding.remedy.clone(),
             Self::Boot(_) => Some("rehearse up --from DIR --allow-failed-boot    # starts a secured cluster with your settings anyway".to_owned()),
+            Self::NoSettings(_) => Some("rehearse inventory --target nomad --report prod; rehearse up --like prod    # copies a cluster that exists".to_owned()),
             Self::WrongOption(_) => None,
         }
     }
@@ -100,6 +104,8 @@ pub struct ClusterDraft<'a> {
     /// The scripts and parts of user data that `lint` finds broken.
     broken_parts: Vec<RunFinding>,
     advice: Vec<String>,
+    /// The findings of `lint` that are only assumptions.
+    assumed: Vec<RunFinding>,
     /// The paths of the agents' files that are made up. Nothing is said about their content.
     made_up_files: BTreeSet<String>,
     /// What the user data did, by the addresses of the machines.
@@ -126,6 +132,7 @@ impl<'a> ClusterDraft<'a> {
             finding: None,
             broken_parts: Vec::new(),
             advice: Vec::new(),
+            assumed: Vec::new(),
             made_up_files: BTreeSet::new(),
             boots: BTreeMap::new(),
             consul_servers: Vec::new(),
@@ -168,9 +175,8 @@ impl<'a> ClusterDraft<'a> {
     ) -> Result<(ConfigurationCoverage, Result<ConfigurationBoot, RunFinding>), FromError> {
         self.boots = std::mem::take(&mut booted.boots);
         self.made_up_files = std::mem::take(&mut booted.made_up_files);
-        let usual = booted.usual.clone();
+        let elsewhere = std::mem::take(&mut booted.configured_elsewhere);
         let denied = booted.denied(&self.aws);
-        let by_image = booted.joined_by_image();
         self.notes.extend(booted.lines());
         steps::after_boot(&mut self)?;
         let all = self.aws.machines.iter().chain(&self.consul_servers);
@@ -179,6 +185,7 @@ impl<'a> ClusterDraft<'a> {
             self.finding = Some(unknown_images.weigh(finding));
         }
         let mut machines = self.as_written(&unknown_images);
+        self.check_that_agents_were_seen(&elsewhere, machines.as_ref().err())?;
         if let Err(problem) = &machines
             && problem.is_fatal()
             && !self.options.allow_failed_boot
@@ -197,7 +204,7 @@ impl<'a> ClusterDraft<'a> {
         {
             machines.add_consul(all);
         }
-        let joined = joined_by_script(&self.aws).or(by_image);
+        let joined = joined_by_script(&self.aws);
         let obstacles = self.obstacles(
             machines.as_ref().ok(),
             denied,
@@ -209,18 +216,46 @@ impl<'a> ClusterDraft<'a> {
         // The errors of a failed boot's settings must not hide the verdict.
         let mut adoption = match (self.adopt(spec), &machines) {
             (Err(_), Err(problem)) if !problem.places.is_empty() || !obstacles.is_empty() => {
-                return Err(FromError::Boot(problem.clone()));
+                return Err(FromError::NoSettings(problem.clone()));
             }
             (adoption, _) => adoption?,
         };
         adoption.joined = joined;
         self.clear_the_way(&mut adoption, &obstacles, machines.is_ok());
-        let mut coverage = ConfigurationCoverage::of(&self.aws, &usual);
+        let mut coverage = ConfigurationCoverage::of(&self.aws);
         coverage.has_our_server = self.has_our_server();
-        coverage.problem = self.finding;
+        coverage.assumed = self.assumed;
         coverage.advice = self.advice;
         spec.adoption = Some(adoption);
         Ok((coverage, machines))
+    }
+
+    /// No agent starts in place of one whose configuration was not seen. `problem` is what the boot has found.
+    fn check_that_agents_were_seen(
+        &self,
+        elsewhere: &BTreeMap<String, String>,
+        problem: Option<&RunFinding>,
+    ) -> Result<(), FromError> {
+        let unseen = self.aws.machines.iter().find(|machine| {
+            let has_failed = machine.role.is_some() && machine.agent.failed.is_some();
+            has_failed && self.boots.contains_key(&machine.address)
+                || elsewhere.contains_key(&machine.address)
+        });
+        let Some(machine) = unseen else {
+            return Ok(());
+        };
+
+        let text = match elsewhere.get(&machine.address) {
+            Some(by) => format!("the agent of `{}` is configured by {by}", machine.name),
+            None => format!("the boot of `{}` leaves no agent", machine.name),
+        };
+        Err(FromError::NoSettings(match problem {
+            Some(problem) if elsewhere.contains_key(&machine.address) && !problem.is_fatal() => {
+                problem.clone().followed_by(format!("\n  {text}"))
+            }
+            Some(problem) => problem.clone(),
+            None => RunFindingKind::Doubt.with(text).on(machine),
+        }))
     }
 
     /// Returns the machines that have started their agents, or why they have not.
@@ -239,6 +274,7 @@ impl<'a> ClusterDraft<'a> {
         match machines {
             Ok(mut machines) => {
                 machines.flaws.clone_from(&self.broken_parts);
+                machines.doubt_of_lint.clone_from(&self.finding);
                 Ok(machines)
             }
             Err(problem) => Err(problem.with_findings_of_lint(&self.broken_parts)),
@@ -296,10 +332,12 @@ impl<'a> ClusterDraft<'a> {
         let dir = self.options.dir;
         let agents = adopt(&self.configuration, &self.aws, dir).map_err(|error| {
             let lines = std::iter::once(error.to_string()).chain(self.notes.iter().cloned());
-            FromError::NoCluster {
-                dir: dir.to_owned(),
-                lines: lines.collect(),
+            let lines = Vec::from_iter(lines);
+            if self.aws.machines.is_empty() && !self.configuration.may_lack("aws_") {
+                let dir = dir.to_owned();
+                return FromError::NoCluster { dir, lines };
             }
+            FromError::NoSettings(RunFindingKind::Doubt.with(lines.join("\n  ")))
         })?;
         let mut adoption = agents.adoption;
         adoption.reading.clone_from(&self.notes);

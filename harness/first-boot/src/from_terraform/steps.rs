@@ -3,7 +3,7 @@
 use rehearse_nomad::finding::RunFindingKind;
 use rehearse_nomad::spec::Role;
 use rehearse_plan::aws::TextOrigins;
-use rehearse_plan::lint::{self, LintImpact, LintSeverity};
+use rehearse_plan::lint::{self, LintFinding, LintImpact, LintSeverity};
 
 use super::{ClusterDraft, FromError, assume_roles, take_out_others};
 use crate::as_written::UserDataLines;
@@ -13,7 +13,7 @@ pub(super) fn before_boot(draft: &mut ClusterDraft<'_>) -> Result<(), FromError>
     let dir = draft.options.dir;
     check_that_terraform_accepts_it(draft)?;
     // Before machines without a role are left out.
-    draft.notes.extend(assume_roles(&mut draft.aws, dir));
+    assume_roles(&mut draft.aws, dir);
     leave_out_machines_without_agent(draft);
     leave_out_named_machines(draft)?;
     note_outdated_syntax(draft);
@@ -126,8 +126,10 @@ fn lint_the_booted_files(draft: &mut ClusterDraft<'_>) {
             continue;
         }
         let of_kind = |kind: RunFindingKind| kind.with(&finding.message).blaming(&finding.site);
-        let mut settings = draft.aws.machines.iter().flat_map(|all| all.agent.iter());
-        let is_in_agents_file = settings.any(|setting| setting.site == finding.site);
+        let is_in_agents_file = draft.aws.machines.iter().any(|machine| {
+            let mut settings = machine.agent.iter();
+            settings.any(|setting| setting.site == finding.site)
+        });
         if OF_ANY_IMAGE.contains(&finding.rule) && finding.is_broken() {
             draft.finding = Some(of_kind(RunFindingKind::Problem).on_any_image());
             break;
@@ -137,19 +139,33 @@ fn lint_the_booted_files(draft: &mut ClusterDraft<'_>) {
             draft.broken_parts.push(of_kind(RunFindingKind::Warning));
         } else if finding.rule == "image-unreadable" {
             draft.notes.insert(0, of_kind(RunFindingKind::Note).text);
-        } else if finding.effect == LintImpact::Start {
-            let is_doubt = finding.is_broken() && !SHOWN_BY_BOOT.contains(&finding.rule)
-                || finding.rule == "image-not-built";
-            // Terraform 0.11 converted more values.
-            let is_outdated =
-                finding.rule == "configuration-refused" && !draft.configuration.outdated.is_empty();
-            if is_doubt && !is_outdated && draft.finding.is_none() {
-                draft.finding =
-                    Some(of_kind(RunFindingKind::Doubt).after("`rehearse lint` finds: "));
-            }
+        } else if finding.effect == LintImpact::Start || finding.is_missing_module() {
+            weigh_for_start(draft, &finding);
         } else if finding.severity == LintSeverity::Error && is_in_agents_file && has_all_settings {
             draft.advice.push(of_kind(RunFindingKind::Note).text);
         }
+    }
+}
+
+/// Takes a finding that the boot cannot confirm as a doubt, or as an assumption if nothing is sure to be wrong or the
+/// user has turned that part off.
+fn weigh_for_start(draft: &mut ClusterDraft<'_>, finding: &LintFinding) {
+    let of_kind = |kind: RunFindingKind| kind.with(&finding.message).blaming(&finding.site);
+    // Terraform 0.11 converted more values.
+    let is_outdated =
+        finding.rule == "configuration-refused" && !draft.configuration.outdated.is_empty();
+    let is_broken = finding.is_broken() && !SHOWN_BY_BOOT.contains(&finding.rule) && !is_outdated;
+    let is_turned_off = draft.options.open_ports && finding.is_about_ports()
+        || draft.options.static_join && finding.is_about_joining();
+
+    if is_broken && is_turned_off || finding.rule == "image-not-built" {
+        let assumed = of_kind(RunFindingKind::Assumed);
+        draft
+            .assumed
+            .push(assumed.after("it comes up on AWS, although `rehearse lint` finds: "));
+    } else if (is_broken || finding.is_missing_module()) && draft.finding.is_none() {
+        let doubt = of_kind(RunFindingKind::Doubt).after("`rehearse lint` finds: ");
+        draft.finding = Some(doubt.followed_by(format!("\n  fix: {}", finding.mend)));
     }
 }
 

@@ -26,15 +26,11 @@ pub struct BootSummary {
     pub(super) notes: Vec<(String, String)>,
     /// Values that only AWS knows, and that were made up.
     pub(super) made_up: Vec<Cause>,
-    /// A note about machines whose roles are unknown, so that usual ones are assumed.
-    pub(super) assumed_roles: Option<String>,
     /// Machines whose agents find the servers only through a Consul agent that denies their requests.
     pub(super) denied: Vec<String>,
-    /// Whether an agent gets the servers' addresses from something that does not run here, e.g. its image or Ansible.
-    pub(super) image_joins: bool,
-    /// Machines whose agents got the usual configuration of their role, in place of the user's.
-    pub(super) usual: Vec<String>,
-    /// The paths of the agents' files that are made up.
+    /// What configures an agent and does not run here, e.g. Ansible, by the address of its machine.
+    pub(super) configured_elsewhere: BTreeMap<String, String>,
+    /// The paths of the agents' files that are made up, so that the user data could run.
     pub(super) made_up_files: BTreeSet<String>,
     /// What the user data did, by the addresses of the machines that nothing else sets up.
     pub(super) boots: BTreeMap<String, Arc<FinishedBoot>>,
@@ -78,13 +74,12 @@ impl BootSummary {
         }
         machine.agent.has_consul = agent.has_consul;
         machine.agent.consul_joins = agent.consul_joins;
-        self.image_joins |=
-            agent.is_configured_by_image && !agent.has_consul && machine.agent.joins().is_empty();
         if agent.consul_denies && machine.agent.joins().is_empty() {
             self.denied.push(machine.address.clone());
         }
         if agent.is_configured_by_image {
-            self.usual.push(machine.address.clone());
+            self.configured_elsewhere
+                .insert(machine.address.clone(), "its image".to_owned());
             self.made_up_files
                 .extend(agent.files.into_iter().map(|(path, _)| path));
         }
@@ -113,22 +108,12 @@ impl BootSummary {
         })
     }
 
-    /// Returns why the agents get the servers' addresses here, if they normally get them from something that does not
-    /// run here.
-    pub(super) fn joined_by_image(&self) -> Option<String> {
-        self.image_joins.then(|| {
-            "the files that configure the agents, e.g. in their images, are not available here"
-                .to_owned()
-        })
-    }
-
     /// Returns a line for each fact.
     pub(super) fn lines(self) -> Vec<String> {
         let mut lines = Vec::new();
         if self.executed > 0 {
             lines.extend(made_up_note(&self.made_up));
         }
-        lines.extend(self.assumed_roles);
         let notes = self.notes.into_iter();
         for (note, machines) in grouped(notes.map(|(machine, note)| (note, machine))) {
             let names = machine_and_others(&machines[0], machines.len());

@@ -152,6 +152,18 @@ impl LintFinding {
     pub fn is_missing_module(&self) -> bool {
         self.rule == unknown::NOT_DOWNLOADED
     }
+
+    /// Returns whether it is about the ports that security groups close or open.
+    #[must_use]
+    pub fn is_about_ports(&self) -> bool {
+        firewall::RULES.iter().any(|rule| rule.id == self.rule)
+    }
+
+    /// Returns whether it is about how agents find each other.
+    #[must_use]
+    pub fn is_about_joining(&self) -> bool {
+        joining::RULES.iter().any(|rule| rule.id == self.rule)
+    }
 }
 
 /// All rules, with a table for each topic.

@@ -1,4 +1,5 @@
-//! Keeps the default settings that `--from` gives some agents from being taken for the user's.
+//! Keeps the settings of the server that `--from` adds to a configuration with only clients from being taken for the
+//! user's. A cluster of an earlier release may have more such agents.
 
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::readable::{ListedAgent, NodeId};

@@ -6,24 +6,18 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use axum::http::StatusCode;
 use serde_json::{Value, json};
 
-use super::{CLIENT, SERVER, SIMULATED, configuration, up};
+use super::{CLIENT, MAIN, SERVER, SIMULATED, configuration, up};
 use crate::Sandbox;
 use crate::office::cache_broken_release;
 
-pub(super) async fn an_inventory_has_the_files_version_and_no_made_up_settings() {
+pub(super) async fn an_inventory_has_the_files_version_and_not_the_settings_of_our_server() {
     let sandbox = Sandbox::new().await;
     let edits = [
-        (SERVER, "nomad=1.11.3", "nomad=1.8.3"),
-        (CLIENT, "set -e", "@\nfalse"),
+        (MAIN, "\"server\" {", "@\ncount = 0"),
+        (MAIN, "aws_instance.server.private_ip", "\"nomad.example\""),
         (CLIENT, "nomad=1.11.3", "nomad=1.8.3"),
     ];
-    let (code, text) = up(
-        &sandbox,
-        "partial",
-        &edits,
-        &[SIMULATED, "--allow-failed-boot"],
-    )
-    .await;
+    let (code, text) = up(&sandbox, "partial", &edits, &[SIMULATED]).await;
     assert_eq!(code, 0, "{text}");
 
     let report = sandbox.folder.path().join("local");
@@ -32,7 +26,7 @@ pub(super) async fn an_inventory_has_the_files_version_and_no_made_up_settings()
         .await;
     sandbox.run_ok(&["down", "partial"]).await;
     assert!(
-        code == 31 && out.contains("configuration of client: it has default settings"),
+        code == 31 && out.contains("configuration of our-server: it has default settings"),
         "{code}: {out}{err}"
     );
     let text = std::fs::read_to_string(report.join("inventory.json")).unwrap();
@@ -40,7 +34,7 @@ pub(super) async fn an_inventory_has_the_files_version_and_no_made_up_settings()
     let groups = file["configuration"]["agents"].as_array().unwrap();
     assert_eq!(
         Value::from_iter(groups.iter().map(|group| group["names"].clone())),
-        json!([["server"]])
+        json!([["client"]])
     );
     let version = json!({ "setting": { "key": "version", "value": "1.8.3" } });
     assert!(

@@ -7,8 +7,9 @@ use crate::{Sandbox, recordings};
 
 crate::tests! {
     a_failure_is_certain_only_on_a_known_image_or_on_any: [Long],
-    a_broken_part_that_the_agents_do_not_need_does_not_fail_the_boot: [],
-    the_first_line_names_an_unknown_image_and_a_part_that_fails: [Docker],
+    a_broken_part_that_the_agents_do_not_need_is_only_a_doubt: [],
+    a_missing_module_or_an_agent_of_ansible_is_a_doubt: [],
+    an_unknown_image_is_only_named_but_a_part_that_fails_leaves_no_cluster: [Docker],
     of_two_templates_the_named_one_runs: [Docker, Nightly],
     nothing_is_said_about_a_configuration_that_is_made_up: [Docker, Nightly],
     an_image_that_enables_nomad_is_used_although_the_user_data_installs_it_again: [Docker, Nightly],
@@ -65,9 +66,12 @@ fn a_failure_is_certain_only_on_a_known_image_or_on_any() {
     assert_eq!(certain, ON_ANY_IMAGE);
 }
 
-fn a_broken_part_that_the_agents_do_not_need_does_not_fail_the_boot() {
+fn a_broken_part_that_the_agents_do_not_need_is_only_a_doubt() {
     let (exit, text) = judge_edited(&[SECOND_PART], recordings::read("boots/healthy"));
-    assert_eq!(exit, 0, "{text}");
+    assert!(
+        exit == 31 && text.contains("a part of it fails"),
+        "{exit}: {text}"
+    );
     let edits = [SECOND_PART, (SERVER, " --now", "")];
     let (exit, text) = judge_edited(&edits, recordings::read("boots/only-enabled"));
     assert!(
@@ -82,17 +86,45 @@ fn first_line(text: &str) -> &str {
         .expect(text)
 }
 
-async fn the_first_line_names_an_unknown_image_and_a_part_that_fails() {
+fn a_missing_module_or_an_agent_of_ansible_is_a_doubt() {
+    let module = "module \"more\" {\n  source = \"example/cluster/aws\"\n}\n";
+    let beside = format!("{module}@");
+    let healthy = recordings::read("boots/healthy");
+    let (exit, text) = judge_edited(&[(MAIN, "provider", &beside)], healthy.clone());
+    assert!(
+        exit == 31 && text.contains("terraform get"),
+        "{exit}: {text}"
+    );
+
+    let machine = "resource \"aws_instance\" \"nomad_server\" {}\n";
+    for (main, expected) in [
+        (module, "terraform get"),
+        (machine, "configured by Ansible"),
+    ] {
+        let folder = tempfile::tempdir().unwrap();
+        std::fs::create_dir(folder.path().join(".git")).unwrap();
+        std::fs::write(folder.path().join(MAIN), main).unwrap();
+        let playbook = "- hosts: all\n  roles:\n    - nomad\n";
+        std::fs::write(folder.path().join("site.yml"), playbook).unwrap();
+        let (exit, text) = judge_with_images(folder.path(), &[], healthy.clone());
+        assert!(exit == 31 && text.contains(expected), "{exit}: {text}");
+    }
+}
+
+async fn an_unknown_image_is_only_named_but_a_part_that_fails_leaves_no_cluster() {
     let sandbox = Sandbox::new().await;
     let no_template = (IMAGE, "script = \"server.sh\"", "inline = [\"true\"]");
     let edits = [BY_ID, no_template, SECOND_PART];
-    let (code, text) = up(&sandbox, "by-id", &edits, &[SIMULATED, "--as-written"]).await;
+    let options = [SIMULATED, "--as-written"];
+    let (code, text) = up(&sandbox, "by-id", &edits, &options).await;
+    assert!(code == 31 && text.contains("`echo a`"), "{code}: {text}");
+    sandbox.assert_nothing_left("by-id").await;
+
+    let (code, text) = up(&sandbox, "by-id", &edits[..2], &options).await;
     assert!(
         code == 0
-            && first_line(&text)
-                .contains("but a part of it fails, and the boot did not test your image")
-            && text.contains("`--boot-image ami-1=ubuntu:24.04`")
-            && text.contains("`echo a`"),
+            && first_line(&text).contains("but the boot did not test your image")
+            && text.contains("`--boot-image ami-1=ubuntu:24.04`"),
         "{code}: {text}"
     );
     sandbox.run_ok(&["down", "by-id"]).await;
@@ -135,13 +167,13 @@ async fn nothing_is_said_about_a_configuration_that_is_made_up() {
     let options = [SIMULATED, "--verbose", "--leave-out=aws_instance.client"];
     let (code, text) = up(&sandbox, "made-up", &edits, &options).await;
     assert!(
-        code == 0
-            && first_line(&text).contains("but without your configuration")
+        code == 31
+            && text.contains("cannot tell whether")
             && text.contains("--boot-image ami-1=")
             && !text.contains("default.hcl"),
         "{code}: {text}"
     );
-    sandbox.run_ok(&["down", "made-up"]).await;
+    sandbox.assert_nothing_left("made-up").await;
 }
 
 async fn an_image_that_enables_nomad_is_used_although_the_user_data_installs_it_again() {

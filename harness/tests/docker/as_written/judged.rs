@@ -102,7 +102,10 @@ pub(super) fn judge_with_images(
         Ok(()) => (0, String::new()),
         Err(error) => {
             let text = error.to_string();
-            if let FromError::Boot(finding) | FromError::NoJoin(finding) = &error {
+            if let FromError::Boot(finding)
+            | FromError::NoSettings(finding)
+            | FromError::NoJoin(finding) = &error
+            {
                 let places = Vec::from_iter(finding.places.iter().map(ToString::to_string));
                 for word in text
                     .split_whitespace()
@@ -153,7 +156,7 @@ async fn record(case @ (name, edits, _): &Case, expected: i32) {
     recordings::keep(&format!("boots/{name}"), &recording);
     assert_verdict(case, expected, judge(case, recording));
     assert_verdict(case, expected, (exit, printed));
-    if exit == 0 || UNFINISHED.contains(case) {
+    if exit == 0 {
         sandbox.run_ok(&["down", name]).await;
     }
     sandbox.assert_nothing_left(name).await;

@@ -181,7 +181,8 @@ fn only_a_certain_obstacle_overrules_a_doubt() {
 fn a_failing_search_beside_a_right_address_is_no_obstacle() {
     let both = (CLIENT, ADDRESS, "@\", \"provider=aws tag_key=a tag_value=b");
     let seen = changed("healthy", &[both, PROFILE], |_| {});
-    assert_eq!(seen.exit, 0, "{seen:#?}");
+    // The boot replaces such a join, so it cannot show that the address is enough.
+    assert_eq!(seen.exit, 31, "{seen:#?}");
 }
 
 fn a_setting_that_an_option_or_a_download_may_give_is_not_called_missing() {

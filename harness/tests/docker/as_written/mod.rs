@@ -16,15 +16,15 @@ use rehearse_nomad::spec::{Arch, ClusterSpec, Subnet};
 use rehearse_nomad::tls::CertificateAuthority;
 
 use self::copies::{
-    an_inventory_has_the_files_version_and_no_made_up_settings,
+    an_inventory_has_the_files_version_and_not_the_settings_of_our_server,
     the_files_version_runs_unless_another_one_is_named,
 };
 use super::{Sandbox, needs};
 
 crate::tests! {
-    an_inventory_has_the_files_version_and_no_made_up_settings: [Docker],
+    an_inventory_has_the_files_version_and_not_the_settings_of_our_server: [Docker],
     the_files_version_runs_unless_another_one_is_named: [Docker, Nightly],
-    a_boot_that_is_not_known_to_work_is_never_called_ready: [Docker],
+    a_boot_that_is_not_known_to_work_gives_no_cluster_unless_that_is_allowed: [Docker],
     harmless_firewalls_and_late_changes_are_listed_as_not_tested: [Docker, Nightly],
     an_api_that_only_its_machine_can_reach_is_judged_by_the_logs: [Docker],
     agents_cannot_leave_their_network_even_after_a_restart: [Docker],
@@ -94,35 +94,38 @@ fn nomad() -> String {
     format!("--nomad-binary={}", needs::find::nomad().unwrap().display())
 }
 
-async fn a_boot_that_is_not_known_to_work_is_never_called_ready() {
+async fn a_boot_that_is_not_known_to_work_gives_no_cluster_unless_that_is_allowed() {
     let sandbox = Sandbox::new().await;
-    let unknown = [(
-        SERVER,
-        "systemctl enable --now nomad",
-        "curl -s https://a.example/start.sh | bash",
-    )];
-    let fatal = [(SERVER, " --now", "")];
-    for (edits, option, exit, warning) in [
+    let downloaded = "curl -s https://a.example/start.sh | bash";
+    let unknown = (SERVER, "systemctl enable --now nomad", downloaded);
+    let no_value = (MAIN, "\"t3.small\"", "var.size");
+    let declared = (MAIN, "provider", "variable \"size\" {}\n@");
+    for (edits, expected) in [
         (
-            &unknown,
-            "--strict",
-            31,
+            &[unknown][..],
             "because a downloaded script is missing here",
         ),
-        (
-            &fatal,
-            "--allow-failed-boot",
-            0,
-            "warning: this cluster would not come up on AWS",
-        ),
+        (&[no_value, declared], "variable `size` has no value"),
     ] {
-        let (code, text) = up(&sandbox, "unsure", edits, &[SIMULATED, option]).await;
+        let (code, text) = up(&sandbox, "unsure", edits, &[SIMULATED]).await;
+        let is_doubt = text.contains("error: cannot tell whether");
         assert!(
-            code == exit && text.contains(warning) && !text.contains("is ready"),
+            code == 31 && is_doubt && text.contains(expected),
             "{code}: {text}"
         );
-        sandbox.run_ok(&["down", "unsure"]).await;
+        sandbox.assert_nothing_left("unsure").await;
     }
+
+    let options = [SIMULATED, "--allow-failed-boot"];
+    let (code, text) = up(&sandbox, "unsure", &[(SERVER, " --now", "")], &options).await;
+    assert!(
+        code == 0
+            && text.contains("warning: this cluster would not come up on AWS")
+            && text.contains("assumed: the machines come up on AWS")
+            && !text.contains("is ready"),
+        "{code}: {text}"
+    );
+    sandbox.run_ok(&["down", "unsure"]).await;
     sandbox.assert_nothing_left("unsure").await;
 }
 
@@ -403,10 +406,16 @@ async fn nomad_itself_is_not_ready_beside_a_consul_that_refuses_it_or_has_its_ac
         "--as-written",
     ];
     let server = "server = true\nbootstrap_expect = 1\nacl {\nenabled = true\ndefault_policy = \"deny\"\ntokens { master = \"a\" }\n}";
-    for (later, first_line, detail) in [
-        ("", "a part of it fails", "does not list Nomad's service"),
+    for (later, exit, first_line, detail) in [
+        (
+            "",
+            31,
+            "a part of it fails",
+            "does not list Nomad's service",
+        ),
         (
             "consul acl token create",
+            0,
             "did not test your Consul's ACLs",
             "the requests before Nomad's start",
         ),
@@ -418,10 +427,13 @@ async fn nomad_itself_is_not_ready_beside_a_consul_that_refuses_it_or_has_its_ac
         ];
         let (code, text) = up(&sandbox, "refusing", &edits, &options).await;
         assert!(
-            code == 0 && text.contains(first_line) && text.contains(detail),
+            code == exit && text.contains(first_line) && text.contains(detail),
             "{code}: {text}"
         );
-        sandbox.run_ok(&["down", "refusing"]).await;
+        if exit == 0 {
+            sandbox.run_ok(&["down", "refusing"]).await;
+        }
+        sandbox.assert_nothing_left("refusing").await;
     }
 }
 

@@ -60,9 +60,17 @@ async fn a_run_has_the_verdict_of_the_boot() {
     let (code, text, reports) = run(&never_started, &[]).await;
     assert!(code == 20 && reports[0].not_run, "{code}: {text}");
 
+    let downloaded = [(
+        SERVER,
+        "set -e",
+        "curl -s https://a.example/a.sh | bash; exit\n@",
+    )];
+    let (code, text, reports) = run(&downloaded, &["--allow-failed-boot"]).await;
+    assert!(code == 31 && reports[0].not_run, "{code}: {text}");
+
     let (code, text, reports) = run(&never_started, &["--allow-failed-boot", "--strict"]).await;
     assert_eq!((code, reports[0].verdict), (31, Verdict::Passed), "{text}");
-    assert!(text.contains("but the cluster may not come up"), "{text}");
+    assert!(text.contains("assumed: the machines come up"), "{text}");
     // The warning is only in the result, and has one line.
     assert!(!text.contains("never starts it"), "{text}");
     assert!(!reports[0].notes.concat().contains('\n'));

@@ -34,10 +34,16 @@ impl AwsCluster {
     fn keep_one_region(&mut self, wanted: Option<&str>) -> Result<Option<String>, String> {
         let by_nomad = self.servers_by(PlannedMachine::region_of_nomad);
         let by_aws = self.servers_by(region_of_aws);
-        let (servers, region_of): (_, fn(&PlannedMachine) -> String) = match by_nomad.len() {
-            0 | 1 => (by_aws, region_of_aws),
-            _ => (by_nomad, PlannedMachine::region_of_nomad),
-        };
+        // A server whose configuration is not known may be in any region of Nomad.
+        let knows_all = self
+            .of_role(Role::Server)
+            .all(|server| !server.agent.is_empty());
+        let (servers, region_of): (_, fn(&PlannedMachine) -> String) =
+            if knows_all && by_nomad.len() > 1 {
+                (by_nomad, PlannedMachine::region_of_nomad)
+            } else {
+                (by_aws, region_of_aws)
+            };
         let names = quoted(servers.keys());
         let chosen = match wanted {
             Some(wanted) => {

@@ -55,7 +55,7 @@ pub struct UpArgs {
     /// If the cluster does not come up, keep its containers, to look at their logs.
     #[arg(long)]
     keep: bool,
-    /// Exit with 31 if the agents are simulated, a job needs an assumption, or `--from` may not come up on AWS.
+    /// Exit with 31 if the agents are simulated, or a job or the boot needs an assumption.
     #[arg(long, value_parser = FalseyValueParser::new())]
     strict: bool,
     /// Print each setting that differs from the configuration of `--from`, and each change to a job.
@@ -134,7 +134,10 @@ pub async fn run(mut args: UpArgs, context: &Context) -> Result<ExitCode, Failur
     if is_closed && has_tasks {
         output::message(HOW_TO_OPEN);
     }
-    let mut weaknesses = Vec::from_iter(started.weakness());
+    let mut weaknesses = Vec::from_iter(started.assumptions().map(ToString::to_string));
+    if started.cluster.engine().simulated {
+        weaknesses.push("the agents are simulated".to_owned());
+    }
     if jobs.iter().any(|job| !job.assumptions.is_empty()) {
         weaknesses.push(deploy::ASSUMED.to_owned());
     }

@@ -18,7 +18,7 @@ pub struct BootArgs {
     /// Run the user data on the machines' own distributions, with real cloud-init, packages and downloads.
     #[arg(long, value_parser = FalseyValueParser::new())]
     real_packages: bool,
-    /// Start the secured cluster even if the configuration does not boot as it is written.
+    /// Start the secured cluster even if the boot fails or cannot be judged, if it shows all agents' settings.
     #[arg(long, conflicts_with = "as_written", value_parser = FalseyValueParser::new())]
     allow_failed_boot: bool,
     /// Say what a machine's image is: `ami-1=packer/nomad.pkr.hcl`, or a public system, as in
