@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, MutexGuard, OnceLock};
+use std::sync::{Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 use std::{fs, io};
 
@@ -14,6 +14,7 @@ use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::timeline::TimelineRecorder;
 use rehearse_plan::lists::{grouped, joined};
 use rehearse_scenario::accept::Criteria;
+use rehearse_scenario::compare::LastResults;
 use rehearse_scenario::job::JobTestMode;
 use rehearse_scenario::job_test::report::{JobOutcomes, JobTestTable};
 use rehearse_scenario::mutex::lock;
@@ -76,8 +77,6 @@ pub struct Reporter {
     begun: Mutex<BTreeSet<usize>>,
     /// When the files were last written, and how long that took.
     written: Mutex<Option<(Instant, Duration)>>,
-    /// Why the boot of `--from` proves too little.
-    pub(crate) weak_boot: OnceLock<&'static str>,
     outcomes: Mutex<JobOutcomes>,
 }
 
@@ -95,7 +94,6 @@ pub struct RunsSummary {
     pub worker_exit: Exit,
     pub is_verbose: bool,
     pub jobs: JobOutcomes,
-    weak_boot: Option<&'static str>,
 }
 
 /// After the files were written, wait at least this many times as long before the next update: with hundreds of runs
@@ -131,7 +129,6 @@ impl Reporter {
             cancelled: Mutex::default(),
             begun: Mutex::default(),
             written: Mutex::default(),
-            weak_boot: OnceLock::new(),
             outcomes: Mutex::new(jobs),
         };
         reporter.update_files();
@@ -333,7 +330,6 @@ impl Reporter {
             reports,
             page,
             is_verbose: self.printer.is_verbose(),
-            weak_boot: self.weak_boot.get().copied(),
         }
     }
 
@@ -348,6 +344,11 @@ impl Reporter {
             reports,
             jobs: JobTestTable::new(jobs, reports),
         };
+        let planned = lock(&self.planned);
+        let scenarios = planned.iter().map(|run| run.scenario.name.as_str());
+        LastResults::record_runs(&self.folder, scenarios, reports)?;
+        drop(planned);
+
         for (name, text) in FILES {
             runner::write_whole(&self.folder.join(name), &text(self, &results))?;
         }

@@ -43,6 +43,7 @@ use rehearse_nomad::target::{Capability, Target};
 use rehearse_nomad::timeline::{TimelineEventKind, TimelineListener, TimelineRecorder, millis};
 use rehearse_nomad::{finding, spent};
 
+use crate::compare::LastResults;
 use crate::inventory::{self, Inventory};
 use crate::job_test::diagnosis::{self, FailureWatcher, reporting};
 use crate::report::allocations::ReportedAllocation;
@@ -171,6 +172,7 @@ pub async fn store_inventory(
     let recorder = TimelineRecorder::hiding(secrets, None);
     let scenario = Scenario::new(inventory::WITHOUT_RUN, "how the cluster is set up");
     let mut report = FullReport::from(Report {
+        schema: rehearse_nomad::inventory::SCHEMA,
         reason: Some("the cluster was only read".to_owned()),
         cluster: outline.name.clone(),
         engine: outline.engine.clone(),
@@ -180,8 +182,9 @@ pub async fn store_inventory(
     });
     inventory.add_to(&mut report);
     let report = finish(report, (&recorder, &[]), None, None).await;
-    let file = reports.join(inventory::FILE);
+    let file = reports.join(rehearse_nomad::inventory::FILE);
     write_whole(&file, &crate::report::to_json(&report))?;
+    LastResults::record_inventory(reports)?;
     Ok(inventory::InventorySummary::of(&report, &file))
 }
 

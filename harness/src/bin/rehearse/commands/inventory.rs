@@ -5,10 +5,12 @@ use std::process::ExitCode;
 
 use futures::future::join_all;
 use nomad_harness::failure::Failure;
+use nomad_harness::runs::ReportLock;
 use rehearse_live::attach::ReadableCluster;
 use rehearse_nomad::directory::{AgentDirectory, MaybeStale};
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::setting::ValueStorage;
+use rehearse_scenario::compare::LastResults;
 use rehearse_scenario::inventory::Inventory;
 use rehearse_scenario::runner;
 
@@ -53,6 +55,8 @@ impl InventoryArgs {
 
 /// Runs the command.
 pub async fn run(args: InventoryArgs, context: &Context) -> Result<ExitCode, Failure> {
+    let _lock = ReportLock::take(&args.report)?;
+    LastResults::begin_inventory(&args.report).map_err(Failure::environment)?;
     let operator = args.machines.operator(context);
     let inventory = match target(&args, context) {
         Where::Aws => {
@@ -73,7 +77,7 @@ pub async fn run(args: InventoryArgs, context: &Context) -> Result<ExitCode, Fai
         OutputFormat::Json => output::json(&summary),
         OutputFormat::Text => summary.lines().iter().for_each(|line| output::line(line)),
     }
-    Ok(output::exit_if(!summary.is_complete(), Exit::Inconclusive))
+    Ok(Exit::from(summary.verdict).into())
 }
 
 /// A cluster that is named on the command line wins over a `target` from the environment or `rehearse.hcl`.

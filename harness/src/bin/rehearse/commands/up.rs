@@ -13,8 +13,10 @@ use nomad_harness::runs::differences;
 use nomad_harness::up;
 use rehearse_cluster::local::{ClusterRequest, JobNetwork, LocalCluster};
 use rehearse_first_boot::from_terraform::ConfigurationCoverage;
+use rehearse_nomad::escape;
 use rehearse_nomad::spec::{Adoption, Role};
 use rehearse_nomad::target::{AgentInfo, EngineInfo, Target as _};
+use rehearse_scenario::accept::withholds_pass;
 use rehearse_scenario::report::Verdict;
 use serde::Serialize;
 
@@ -137,12 +139,24 @@ pub async fn run(mut args: UpArgs, context: &Context) -> Result<ExitCode, Failur
         output::message(HOW_TO_OPEN);
     }
 
-    let findings = jobs.iter().flat_map(|job| &job.findings);
-    output::each_message(deploy::note_on_unused(&context.criteria(), findings).as_slice());
-    let of_jobs = jobs.iter().map(JobStartOutcome::verdict);
-    Ok(Verdict::combine(of_jobs.chain([Verdict::Passed]))
-        .exit_code()
-        .into())
+    let (criteria, findings) = (
+        context.criteria(),
+        jobs.iter().flat_map(|job| &job.findings),
+    );
+    output::each_message(deploy::note_on_unused(&criteria, findings).as_slice());
+
+    let mut of_boot = Vec::from_iter(started.assumptions().cloned());
+    criteria.apply(&mut of_boot);
+    for doubt in of_boot.iter().filter(|found| withholds_pass(found)) {
+        output::message(&escape::line(&doubt.to_string()));
+    }
+    let of_cluster = deploy::verdict_with(Verdict::Passed, &of_boot);
+    let verdict = Verdict::combine(
+        jobs.iter()
+            .map(JobStartOutcome::verdict)
+            .chain([of_cluster]),
+    );
+    Ok(verdict.exit_code().into())
 }
 
 fn report(

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use rehearse_nomad::exit::Exit;
+use rehearse_nomad::inventory::InventoryFormat;
 use rehearse_nomad::setting::ValueStorage::{Checksums, Plain};
 use rehearse_nomad::setting::{ValueStorage, as_checksum};
 use serde_json::{Value, json};
@@ -12,7 +13,6 @@ use super::inventories::{
 };
 use crate::compare::outcome::Kind;
 use crate::compare::{ComparisonOutcome, Gate};
-use crate::report::inventory::InventoryFormat;
 
 const PAIRS: [[ValueStorage; 2]; 4] = [
     [Plain, Plain],
@@ -30,7 +30,7 @@ fn compared(
         stored_as(first, LIVE, before),
         stored_as(second, LIVE, after),
     ];
-    outcome(runs.each_ref(), &[], Some(Gate::All))
+    outcome(runs.each_ref(), &[], Gate::All)
 }
 
 fn with_role(role: &str) -> Value {
@@ -102,7 +102,7 @@ fn the_checksums_of_earlier_releases_are_understood() {
     );
     let new = stored_as(Plain, LIVE, &clients);
     assert_eq!(
-        keys(&outcome([&old, &new], &[], None), Kind::Drift),
+        keys(&outcome([&old, &new], &[], Gate::All), Kind::Drift),
         [""; 0]
     );
 }
