@@ -24,7 +24,8 @@ pub struct FittedUserJob {
     pub(crate) remarks: Vec<RunFinding>,
 }
 
-/// Returns for each job what a run would find wrong before it starts, as far as that needs no cluster.
+/// Returns for each job what a run would find wrong before it starts, as far as that needs no cluster. A mistake is a
+/// problem only if no other job could make up for it.
 pub fn flaws(jobs: &[UserJob]) -> Vec<Vec<RunFinding>> {
     let features = ClusterFeatures::default();
     let lines = Vec::from_iter(jobs.iter().map(UserJob::lines));
@@ -50,18 +51,19 @@ pub fn flaws(jobs: &[UserJob]) -> Vec<Vec<RunFinding>> {
             lines,
             remarks: Vec::new(),
         };
-        let changes = job
-            .changes(ChangeKind::Mistake)
-            .chain(job.changes(ChangeKind::Warning));
-        flaws.push(
-            changes
-                .map(|change| {
-                    RunFindingKind::Warning
-                        .with(&change.what)
-                        .at(job.place(change))
-                })
-                .collect(),
-        );
+        let mistakes = job.changes(ChangeKind::Mistake);
+        let changes = mistakes.chain(job.changes(ChangeKind::Warning));
+        // `job check` has its own finding for a driver, because it may be told the plugins of the clients.
+        let changes = changes.filter(|change| change.spot.path() != "driver");
+        flaws.push(Vec::from_iter(changes.map(|change| {
+            let is_certain = change.other_place.as_ref().is_none_or(String::is_empty);
+            let kind = if change.kind == ChangeKind::Mistake && is_certain {
+                RunFindingKind::Problem
+            } else {
+                RunFindingKind::Warning
+            };
+            kind.with(&change.what).at(job.place(change))
+        })));
     }
     flaws
 }

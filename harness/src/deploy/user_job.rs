@@ -193,7 +193,7 @@ impl UserJob {
         &self.source.name
     }
 
-    /// Refuses the file if this version of Nomad would. Otherwise returns its warnings.
+    /// Refuses the file if this version of Nomad would, or could not start one of its tasks. Otherwise returns its warnings.
     pub(crate) fn check(
         &self,
         version: &Version,
@@ -243,7 +243,8 @@ impl UserJob {
                     JobFindingSeverity::Error,
                     JobFindingSubject::Names
                     | JobFindingSubject::Values
-                    | JobFindingSubject::Version,
+                    | JobFindingSubject::Version
+                    | JobFindingSubject::Task,
                     Some(place),
                 ) if is_known => {
                     let excerpt = excerpts

@@ -10,6 +10,7 @@ crate::tests! {
     a_data_source_in_a_resource_becomes_a_variable_of_its_job: [],
     a_pack_is_rendered_by_the_users_program: [],
     a_template_is_recognised: [],
+    a_job_whose_task_fails_is_refused_without_a_cluster: [],
     a_broken_job_in_a_folder_is_refused: [],
     a_job_in_utf_16_does_not_stop_the_others_of_its_folder: [],
     other_files_in_a_folder_are_named_and_do_not_fail_it: [],
@@ -58,6 +59,18 @@ fn a_job_is_read_from_standard_input() {
         code == Some(2) && text.contains("standard input:3:5"),
         "{text}"
     );
+}
+
+fn a_job_whose_task_fails_is_refused_without_a_cluster() {
+    let job = JOB.replace("COUNT", "").replace("command", "comand");
+    for command in ["job check", "job test --engine simulator"] {
+        let line = format!("DOCKER_HOST=unix://$PWD/absent.sock rehearse {command} a.nomad");
+        let (code, text) = shell(&[("a.nomad", &job)], &line);
+        assert!(
+            code == Some(2) && text.contains("but the task fails"),
+            "{text}"
+        );
+    }
 }
 
 fn a_mistake_in_a_resource_is_reported_where_it_was_written() {

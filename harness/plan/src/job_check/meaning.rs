@@ -198,10 +198,7 @@ fn check_driver_options(task: &Block, driver: &str, log: &mut FindingLog<'_>) {
         }
         if driver == "raw_exec" && !RAW_EXEC.contains(&name) {
             let hint = suggest(name, RAW_EXEC.iter().copied());
-            let message = format!(
-                "`raw_exec` has no option `{name}`{hint}: Nomad accepts the job, but the task fails"
-            );
-            log.warn(at, JobFindingSubject::Driver, message);
+            log.task_fails(at, &format!("`raw_exec` has no option `{name}`{hint}"));
         }
     }
     let has_required =
@@ -213,10 +210,7 @@ fn check_driver_options(task: &Block, driver: &str, log: &mut FindingLog<'_>) {
         || value_position(task, "driver"),
         |config| config.ident.span().map_or(0, |span| span.start),
     );
-    let message = format!(
-        "`{driver}` needs {description} in `config`: Nomad accepts the job, but the task fails"
-    );
-    log.warn(at, JobFindingSubject::Driver, message);
+    log.task_fails(at, &format!("`{driver}` needs {description} in `config`"));
 }
 
 /// Checks whether any node supports the driver.

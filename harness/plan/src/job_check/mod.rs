@@ -15,6 +15,7 @@ mod reach;
 mod recognise;
 mod refused;
 mod sources;
+mod templates;
 mod unknown_values;
 pub mod unrendered;
 mod versions;
@@ -55,7 +56,7 @@ pub const REHEARSED_DRIVERS: &[&str] = &["raw_exec", "docker"];
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum JobFindingSeverity {
-    /// Nomad rejects the job, or no node can run it.
+    /// Nomad rejects the job, no node can run it, or one of its tasks fails.
     Error,
     /// The job is accepted, but does not do what it seems to.
     Warning,
@@ -76,6 +77,8 @@ pub enum JobFindingSubject {
     Version,
     /// A driver that no node has.
     Driver,
+    /// Nomad accepts the job, but no client can start a task. As a warning: this is only known of older versions.
+    Task,
     /// Datacenters without any node.
     Datacenter,
     /// A port that cannot be reached, or for which this is unknown.
@@ -84,6 +87,8 @@ pub enum JobFindingSubject {
     OpenPort,
     /// Something that only matters for local clusters. As an error: a file that `rehearse` cannot check.
     Rehearsal,
+    /// Something that Nomad accepts, but simulated agents do not.
+    Simulator,
 }
 
 /// A place in a file.
@@ -111,9 +116,6 @@ pub struct JobFinding {
     pub about: JobFindingSubject,
 }
 
-/// The end of a note about simulated agents. [`JobFindingSubject`] is released, and cannot get a variant for them.
-const NOT_SIMULATED: &str = ": Nomad accepts it, but simulated agents do not";
-
 impl JobFinding {
     pub(crate) fn new(
         file: &str,
@@ -129,12 +131,6 @@ impl JobFinding {
             message: message.into(),
             about,
         }
-    }
-
-    #[doc(hidden)]
-    #[must_use]
-    pub fn is_about_simulator(&self) -> bool {
-        self.message.ends_with(NOT_SIMULATED)
     }
 }
 
@@ -187,7 +183,7 @@ pub struct CheckedJobFile {
 }
 
 impl CheckedJobFile {
-    /// Returns whether Nomad would reject it, or no node could run it.
+    /// Returns whether Nomad would reject it, no node could run it, or one of its tasks would fail.
     #[must_use]
     pub fn is_refused(&self) -> bool {
         let mut findings = self.findings.iter();
@@ -264,6 +260,21 @@ impl<'a> FindingLog<'a> {
 
     fn error(&mut self, offset: usize, about: JobFindingSubject, message: impl Into<String>) {
         self.report(offset, JobFindingSeverity::Error, about, message);
+    }
+
+    /// Reports a mistake that servers accept, and with which no client can start the task.
+    fn task_fails(&mut self, offset: usize, why: &str) {
+        let is_known = self
+            .version
+            .and_then(advisories::newer_than_known)
+            .is_none();
+        if is_known {
+            let message = format!("{why}: Nomad accepts the job, but the task fails");
+            self.error(offset, JobFindingSubject::Task, message);
+        } else {
+            let message = format!("{why} (checked for Nomad {NEWEST})");
+            self.warn(offset, JobFindingSubject::Task, message);
+        }
     }
 
     /// Records that something needs at least this version of Nomad.
@@ -447,6 +458,7 @@ fn check_body(body: &Body, values: &Values, log: &mut FindingLog<'_>) -> Option<
     refused::validate(&written, understood, log);
     if understood.is_some() {
         port_labels::check(&written, log);
+        templates::check(&written, log);
     }
     if let Some(job) = &job {
         meaning::check_values(body, job, log);
@@ -477,8 +489,8 @@ fn add_parser_problems(problems: &[JobspecError], body: &Body, log: &mut Finding
                 };
             }
             Problem::NotSimulated | Problem::Unevaluated => {
-                (severity, about) = (JobFindingSeverity::Note, JobFindingSubject::Rehearsal);
-                message += NOT_SIMULATED;
+                (severity, about) = (JobFindingSeverity::Note, JobFindingSubject::Simulator);
+                message += ": Nomad accepts it, but simulated agents do not";
             }
             Problem::Other => {}
         }

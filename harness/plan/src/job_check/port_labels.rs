@@ -66,17 +66,21 @@ fn check_published(
     let Some(config) = task.block("config").filter(|_| is_container) else {
         return;
     };
+    // The driver ignores `ports` if the group has none, or if the container joins the network of another one.
+    let mode = config.text("network_mode");
+    let may_join = mode.is_none_or(|mode| mode.contains([':', '$']));
+    let reads_ports = is_host && !known.is_empty() && !may_join;
     for label in config.texts("ports").unwrap_or_default() {
         if known.contains(label.as_str()) || label.contains("${") || is_added(&label) {
             continue;
         }
-        let effect = if is_host {
-            "Nomad accepts the job, but the task fails"
+        let (at, why) = (config.place("ports"), no_such_port(&label, known));
+        if reads_ports {
+            log.task_fails(at, &why);
         } else {
-            "nothing is published for it"
-        };
-        let message = format!("{}: {effect}", no_such_port(&label, known));
-        log.warn(config.place("ports"), JobFindingSubject::Port, message);
+            let message = format!("{why}: nothing is published for it");
+            log.warn(at, JobFindingSubject::Port, message);
+        }
     }
 }
 

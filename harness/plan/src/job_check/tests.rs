@@ -46,8 +46,8 @@ fn misspelled_names_are_reported_with_their_place() {
     assert_eq!(
         messages_of(&text, &options)[..2],
         [
-            "warning: a.nomad.hcl:8:7: `raw_exec` needs `command` in `config`: Nomad accepts the job, but the task fails",
-            "warning: a.nomad.hcl:9:9: `raw_exec` has no option `comand` (did you mean `command`?): Nomad accepts the job, but the task fails",
+            "error: a.nomad.hcl:8:7: `raw_exec` needs `command` in `config`: Nomad accepts the job, but the task fails",
+            "error: a.nomad.hcl:9:9: `raw_exec` has no option `comand` (did you mean `command`?): Nomad accepts the job, but the task fails",
         ]
     );
     // Also in a block that the simulator ignores.
@@ -85,10 +85,10 @@ fn a_task_that_does_not_say_what_to_run_is_reported() {
     assert_eq!(
         messages_of(&without, &options),
         [
-            "warning: a.nomad.hcl:8:7: `raw_exec` needs `command` in `config`: Nomad accepts the job, but the task fails"
+            "error: a.nomad.hcl:8:7: `raw_exec` needs `command` in `config`: Nomad accepts the job, but the task fails"
         ]
     );
-    // A `dynamic` block for something else does not hide the warning.
+    // A `dynamic` block for something else does not hide the error.
     for (dynamic_block, warned) in [("template", true), ("config", false)] {
         let dynamic =
             format!("dynamic \"{dynamic_block}\" {{\n for_each = []\n content {{\n }}\n }}\n");
@@ -655,7 +655,7 @@ fn a_key_with_a_dot_needs_quotes_or_parentheses() {
 }
 
 #[test]
-fn a_label_that_no_port_has_is_a_warning() {
+fn a_label_that_no_port_has_is_an_error_only_if_the_task_fails() {
     let warnings = |mode: &str, config: &str| {
         let network =
             format!("network {{\nmode = \"{mode}\"\nport \"http\" {{}}\nport \"a-b\" {{}}\n}}");
@@ -668,13 +668,18 @@ fn a_label_that_no_port_has_is_a_warning() {
     assert_eq!(
         warnings("host", r#"ports = ["http", "htp"]"#),
         [
-            "warning: a.nomad.hcl:14:17: no network of the group has a port `htp` (did you mean `http`?): Nomad accepts the job, but the task fails"
+            "error: a.nomad.hcl:14:17: no network of the group has a port `htp` (did you mean `http`?): Nomad accepts the job, but the task fails"
         ]
     );
     for (mode, config, end) in [
         (
             "bridge",
             r#"ports = ["htp"]"#,
+            "nothing is published for it",
+        ),
+        (
+            "host",
+            "ports = [\"htp\"]\nnetwork_mode = \"container:a\"",
             "nothing is published for it",
         ),
         (
@@ -690,6 +695,7 @@ fn a_label_that_no_port_has_is_a_warning() {
     ] {
         let found = warnings(mode, config);
         assert!(found.len() == 1 && found[0].ends_with(end), "{found:?}");
+        assert!(found[0].starts_with("warning"), "{found:?}");
     }
     for config in [
         r#"ports = ["http", "a-b", "${NOMAD_META_port}"]"#,
@@ -697,6 +703,29 @@ fn a_label_that_no_port_has_is_a_warning() {
     ] {
         assert_eq!(warnings("host", config), [""; 0], "{config}");
     }
+}
+
+#[test]
+fn a_task_that_cannot_start_is_an_error_unless_its_nomad_is_unknown() {
+    let template = |settings: &str| {
+        let block = format!("template {{\ndestination = \"a\"\n{settings}\n}}\nconfig");
+        PLAIN.replace("config", &block)
+    };
+    for text in [
+        PLAIN.replace("command =", "workdir = \"a\"\ncommand ="),
+        template("data = \"{{ if true }}\""),
+        template("data = \"{{ default 1 }}\""),
+    ] {
+        let kinds = |options| {
+            let findings = checked(&text, &options).findings.into_iter();
+            let of_task = findings.filter(|finding| finding.about == JobFindingSubject::Task);
+            Vec::from_iter(of_task.map(|finding| finding.severity))
+        };
+        assert_eq!(kinds(CheckOptions::default()), [JobFindingSeverity::Error]);
+        assert_eq!(kinds(for_version("9.0.0")), [JobFindingSeverity::Warning]);
+    }
+    let own_marks = template("data = \"{{ a }}\"\nleft_delimiter = \"<<\"");
+    assert_eq!(checked(&own_marks, &CheckOptions::default()).findings, []);
 }
 
 fn for_version(version: &str) -> CheckOptions<'static> {

@@ -17,13 +17,17 @@ pub(super) const RULES: &[Rule] = &[
         id: "job-refused",
         severity: LintSeverity::Error,
         effect: LintImpact::Jobs,
-        why: "Nomad rejects the job, so it does not run",
+        why: "Nomad rejects the job or cannot start its task, so it does not run",
         mend: "fix the file. `rehearse job check FILE` shows the same problem, and which versions accept it",
         check: |subject| {
             hits_about(
                 subject,
                 Error,
-                &[JobFindingSubject::Names, JobFindingSubject::Values],
+                &[
+                    JobFindingSubject::Names,
+                    JobFindingSubject::Values,
+                    JobFindingSubject::Task,
+                ],
             )
         },
     },
@@ -183,7 +187,9 @@ fn unchecked_jobs(subject: &Subject<'_>) -> Vec<Hit> {
         JobFindingSubject::Variable => true,
         JobFindingSubject::Values | JobFindingSubject::Port => finding.severity == Note,
         JobFindingSubject::Rehearsal => finding.severity == Error,
+        JobFindingSubject::Task => finding.severity == Warning,
         JobFindingSubject::Names
+        | JobFindingSubject::Simulator
         | JobFindingSubject::OpenPort
         | JobFindingSubject::Version
         | JobFindingSubject::Driver

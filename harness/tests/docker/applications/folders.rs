@@ -243,18 +243,18 @@ async fn the_check_of_files_knows_what_a_run_knows() {
             &text,
             &["warning: jobs/beside.nomad:35", "only beside the job"],
         );
-        assert_line(&text, &["warning: jobs/closed.nomad:28", "not in `ports`"]);
+        assert_line(&text, &["error: jobs/closed.nomad:28", "not in `ports`"]);
         assert_line(&text, &["error: jobs/nomad.job:1", "--render"]);
         assert_line(&text, &["error: jobs/described.nomad:3"]);
         assert_line(
             &text,
-            &["warning: jobs/unclosed.nomad:34", "`if` without `end`"],
+            &["error: jobs/unclosed.nomad:34", "`if` without `end`"],
         );
         assert_line(
             &text,
-            &["warning: jobs/unknown.nomad:34", "no function `default`"],
+            &["error: jobs/unknown.nomad:34", "no function `default`"],
         );
-        assert_eq!(text.matches("ok: ").count(), 4, "{text}");
+        assert_eq!(text.matches("ok: ").count(), 1, "{text}");
         assert_eq!(text.contains("simulated"), engine == "simulator", "{text}");
     }
 }

@@ -8,7 +8,7 @@ use rehearse_jobspec::types::Template;
 use rehearse_nomad::client::DEFAULT_NAMESPACE;
 use serde_json::Value;
 
-use super::json::{all_tasks, blocks, field_texts, list, services, tasks, text, text_or};
+use super::json::{blocks, field_texts, list, services, tasks, text, text_or};
 use super::template_data::{known_env, service_name};
 use super::{Assumption, Changes, ClusterFeatures, FittedJob, JobSettingPath, has_word};
 
@@ -225,17 +225,8 @@ pub(crate) fn syntax_errors(
     errors
 }
 
-/// Checks that each template parses, and that its task gets a token for its secrets and can see what it is told to
-/// reload.
+/// Checks that the task of each template gets a token for its secrets, and can see what it is told to reload.
 pub(super) fn check_templates(job: &Value, changes: &mut Changes) {
-    for (setting_path, task) in all_tasks(job) {
-        for (setting_path, why) in syntax_errors(task, &setting_path) {
-            changes.warn(
-                setting_path,
-                format!("this template does not parse, so its task cannot start: {why}"),
-            );
-        }
-    }
     for query in of_job(job) {
         if let Some(mount) = query.stale_mount().filter(|_| query.reloads()) {
             changes.warn(mount, format!("{STALE_MOUNT}: mount its directory"));

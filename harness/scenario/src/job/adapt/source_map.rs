@@ -38,7 +38,7 @@ impl JobSettingPath {
         &self.owner
     }
 
-    pub(super) fn path(&self) -> &str {
+    pub fn path(&self) -> &str {
         &self.path
     }
 

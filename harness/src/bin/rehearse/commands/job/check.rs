@@ -10,7 +10,7 @@ use nomad_harness::from::values::{terraform_environment, unreadable};
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
-use rehearse_nomad::finding::RunFinding;
+use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_plan::aws::AwsCluster;
 use rehearse_plan::job_check::{
     self, CheckOptions, CheckedJobFile, JobFindingSeverity, JobFindingSubject, JobSourceText,
@@ -25,7 +25,7 @@ use crate::print::output::{self, OutputFormat};
 /// Find mistakes in job files: syntax, fields, versions, drivers, ports.
 ///
 /// Names the oldest Nomad version that accepts each file. Exit code 2 if Nomad would reject any of
-/// them.
+/// them, or if one of their tasks cannot work.
 #[derive(clap::Args)]
 #[command(after_help = "Example:
   rehearse job check jobs/*.nomad.hcl --nomad-version 1.3.0
@@ -98,7 +98,7 @@ pub fn run(args: &JobCheckArgs, context: &Context) -> Result<ExitCode, Failure> 
         let mut outcome = job_check::check_with(&job.name, &job.text, &options, values);
         outcome
             .findings
-            .retain(|finding| is_simulated || !finding.is_about_simulator());
+            .retain(|finding| is_simulated || finding.about != JobFindingSubject::Simulator);
         let lines = findings(&mut outcome, job) + &add_flaws(&mut outcome, flaws);
         shown.push(lines + &result(&outcome));
         outcome.findings.iter().for_each(annotate);
@@ -115,11 +115,19 @@ pub fn run(args: &JobCheckArgs, context: &Context) -> Result<ExitCode, Failure> 
 /// Adds what `run` finds before it starts a job. Nomad accepts all of that. Returns a line for each.
 fn add_flaws(checked: &mut CheckedJobFile, flaws: Vec<RunFinding>) -> String {
     let (mut lines, known) = (String::new(), checked.findings.len());
-    for RunFinding { places, text, .. } in flaws {
+    for RunFinding {
+        kind, places, text, ..
+    } in flaws
+    {
+        let severity = match kind {
+            RunFindingKind::Problem => JobFindingSeverity::Error,
+            _ => JobFindingSeverity::Warning,
+        };
         let line = places.first().and_then(|place| place.line);
+        // A finding on the same line usually says the same, but a warning must not hide an error.
         let mut earlier = checked.findings[..known]
             .iter()
-            .filter(|other| other.severity != JobFindingSeverity::Note);
+            .filter(|other| other.severity <= severity);
         if earlier.all(|other| other.place.map(|place| place.line) != line) {
             let finding = job_check::JobFinding {
                 file: places
@@ -127,7 +135,7 @@ fn add_flaws(checked: &mut CheckedJobFile, flaws: Vec<RunFinding>) -> String {
                     .map_or(&checked.file, |place| &place.file)
                     .clone(),
                 place: line.map(|line| job_check::FilePosition { line, column: 1 }),
-                severity: JobFindingSeverity::Warning,
+                severity,
                 message: text,
                 about: JobFindingSubject::Values,
             };
