@@ -1,4 +1,4 @@
-# The cells that our CI runs. docs/in-ci.md explains the keys.
+# The cells that our CI runs: `rehearse matrix --file ci/matrix.hcl`. docs/in-ci.md explains the keys.
 
 # Some scenarios need Consul, Vault or a second version of Nomad. ci/nightly.sh runs those.
 allow_skips = true

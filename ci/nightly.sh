@@ -171,7 +171,7 @@ run_scheduler_soaks() {
   local missing bug pull seed runs=0 began
   mapfile -t missing < <(sed -n "s/.*\(pull.[0-9]*\)) | $1 | \([0-9]*\) |.*/\1 \2/p" docs/scheduler-soak.md)
   [ ${#missing[@]} != 0 ]
-  rehearse_on "$1" soak --scheduler --for 100s --print >/dev/null # the build does not count
+  rehearse_on "$1" soak --help >/dev/null # the build does not count
   began=$SECONDS
   while [ ${#missing[@]} != 0 ] && ((SECONDS - began < 15 * 60)); do
     bug=${missing[0]}

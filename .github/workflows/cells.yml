@@ -9,6 +9,8 @@ on:
         type: string
 permissions:
   contents: read
+env:
+  REHEARSE_FILE: ci/matrix.hcl
 jobs:
   list:
     runs-on: ubuntu-24.04

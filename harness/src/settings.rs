@@ -5,7 +5,7 @@
 //! (`clap`), so they are defined only once. This is in the library, not in the command, so that the parser
 //! tests and fuzz targets reach it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
 use clap::error::{ContextKind, ContextValue, ErrorKind};
@@ -34,47 +34,113 @@ fn is_confirmation(arg: &Arg, long: &str) -> bool {
     CONFIRMATIONS.contains(&long) && (long != "check" || arg.get_action().takes_values())
 }
 
-/// Returns the environment variable that sets an option, e.g. `REHEARSE_NOMAD_VERSION` for
-/// `--nomad-version`. Returns `None` for hidden options and confirmations, which the file cannot set either.
+/// Keys that have another meaning for some commands, each with the block that must set it for them. The top of the file
+/// and the environment do not reach these commands.
+const ONLY_IN_BLOCK: &[(&str, &[&str])] = &[
+    ("all", &["config"]),
+    ("boot_image", &["plan"]),
+    // `rehearse env` sets the variable, and runs must not start to inject faults into that cluster.
+    (CLUSTER, &["run"]),
+    (CLUSTER, &["soak"]),
+    (CLUSTER, &["conformance"]),
+    ("fail_on", &["job"]),
+    ("fail_on", &["lint"]),
+    ("job", &["lint"]),
+    ("timeout", &["job", "run"]),
+    ("timeout", &["plan"]),
+];
+
+/// Names that set nothing, with the key to use and a command that has it. No spelling would lead there.
+const REPLACED: &[(&str, &str, &[&str])] = &[
+    ("all", "verbose", &["plan"]),
+    ("base_image", "boot_image", &["plan"]),
+    ("details", "verbose", &["compare"]),
+    ("job_within", "job_timeout", &["up"]),
+    ("jobs", "job", &["lint"]),
+    ("keep_failed", "keep", &["run"]),
+    ("limit", "timeout", &["plan"]),
+    ("notes", "verbose", &["lint"]),
+    ("on", CLUSTER, &["run"]),
+    ("within", "timeout", &["job", "run"]),
+];
+
+/// Returns the name of an option in the file. Returns `None` for hidden options and confirmations, which can only be
+/// typed.
 #[must_use]
-pub fn variable(arg: &Arg) -> Option<String> {
-    let usual = !["help", "version"].contains(&arg.get_id().as_str()) && !arg.is_hide_set();
-    let is_settable = usual && !is_confirmation(arg, arg.get_long()?);
-    let key = key_of(arg).filter(|_| is_settable)?;
+pub fn settable_key(arg: &Arg) -> Option<String> {
+    let long = arg.get_long()?;
+    let is_usual = !["help", "version"].contains(&long) && !arg.is_hide_set();
+    (is_usual && !is_confirmation(arg, long)).then(|| key(long))
+}
+
+/// Returns the environment variable that sets an option of a command, e.g. `REHEARSE_NOMAD_VERSION` for
+/// `--nomad-version`.
+#[must_use]
+pub fn variable(command: &[String], arg: &Arg) -> Option<String> {
+    let key = settable_key(arg).filter(|key| reaches(&[], command, key))?;
     Some(PREFIX.to_owned() + &key.to_uppercase())
 }
 
-/// Returns the key of an option. A renamed option, which has its old name as a hidden alias, keeps its old key:
-/// existing files and variables use the new name for another option.
-#[doc(hidden)]
+/// Returns whether a key in a block applies to a command. The top of the file is the empty block.
 #[must_use]
-pub fn key_of(arg: &Arg) -> Option<String> {
-    let old = arg.get_aliases().and_then(|old| old.first().copied());
-    old.or(arg.get_long()).map(key)
+pub fn reaches(block: &[String], command: &[String], key: &str) -> bool {
+    command.starts_with(block) && block.len() >= required_block(command, key).len()
 }
 
-/// Returns whether a value for all commands is meant for this one. A few keys have two meanings, which the value tells
-/// apart.
-#[doc(hidden)]
+fn required_block(command: &[impl AsRef<str>], key: &str) -> &'static [&'static str] {
+    let rule = ONLY_IN_BLOCK.iter().find(|(name, block)| {
+        let start = command.iter().take(block.len()).map(AsRef::as_ref);
+        *name == key && start.eq(block.iter().copied())
+    });
+    rule.map_or(&[], |(_, block)| block)
+}
+
+/// Returns the key to use in place of a name that sets nothing.
 #[must_use]
-pub fn is_meant_for(command: &[String], key: &str, values: &[String]) -> bool {
-    let is_number = matches!(values, [value] if value.parse::<f64>().is_ok());
-    match (command.first().map(String::as_str), key) {
-        (Some("run"), "jobs") => is_number,
-        (Some("lint"), "jobs") => !is_number,
-        (Some("job"), "fail_on") => values == ["untested"] || values == ["worse"],
-        (Some("lint"), "fail_on") => values != ["untested"] && values != ["worse"],
-        // Certificates are for one region.
-        (Some("pki"), "region") => matches!(values, [value] if !value.contains(',')),
-        _ => true,
+pub fn replacement(name: &str) -> Option<&'static str> {
+    let found = REPLACED.iter().find(|(old, ..)| *old == name);
+    found.map(|(_, new, _)| *new)
+}
+
+/// Returns e.g. `job { run { timeout = ... } }`.
+fn in_block(block: &[&str], key: &str) -> String {
+    let nest = |inner, name| format!("{name} {{ {inner} }}");
+    block.iter().rev().fold(format!("{key} = ..."), nest)
+}
+
+/// Says what to use in place of a name that sets nothing in a block, unless it is only misspelt. `written` turns a key
+/// into its form in the file or the environment.
+#[must_use]
+pub fn advice(
+    name: &str,
+    command: &Command,
+    path: &[String],
+    written: fn(&str) -> String,
+) -> Option<String> {
+    let options = options_below(command, path);
+    if let Some((_, new, owner)) = REPLACED.iter().find(|(old, ..)| *old == name)
+        && options.iter().any(|(_, option, _)| option == new)
+    {
+        return Some(match required_block(owner, new) {
+            [] => format!("use `{}`", written(new)),
+            block if path.is_empty() => {
+                format!("use `{}` in rehearse.hcl", in_block(block, new))
+            }
+            _ => format!("use `{new}` in the block of the command"),
+        });
     }
-}
 
-/// Returns the key that a name stands for in the block of a command. There, a renamed option also has its new name.
-fn key_in(command: &Command, name: &str) -> String {
-    let mut options = command.get_arguments();
-    let option = options.find(|arg| arg.get_long().is_some_and(|long| key(long) == name));
-    option.and_then(key_of).unwrap_or_else(|| name.to_owned())
+    let users = options.iter().filter(|(_, option, _)| option == name);
+    let blocks = users.map(|(user, ..)| required_block(user, name));
+    let blocks = Vec::from_iter(blocks.map(|block| format!("`{}`", in_block(block, name))));
+    if !blocks.is_empty() {
+        return Some(format!(
+            "it has several meanings, so use {} in rehearse.hcl",
+            blocks.join(" or ")
+        ));
+    }
+    let is_confirmation = CONFIRMATIONS.iter().any(|long| key(long) == name);
+    is_confirmation.then(|| "it is a confirmation, so give it on the command line".to_owned())
 }
 
 /// Returns the name of an option in the file, e.g. `nomad_version` for `nomad-version`.
@@ -285,35 +351,42 @@ impl Reader<'_> {
         path: &[String],
     ) -> Result<(), ScenarioProblem> {
         let name = key(attribute.key.as_str());
-        let own_key = key_in(command, &name);
         let mut users = options_below(command, path);
-        users.retain(|(_, arg)| key_of(arg).as_ref() == Some(&own_key));
+        users.retain(|(user, key, _)| *key == name && reaches(path, user, key));
         let anywhere = path.is_empty() && name == CLUSTER;
-        if users.is_empty() && CONFIRMATIONS.iter().any(|long| key(long) == name) {
-            let message =
-                format!("`{name}` is a confirmation: give it on the command line, not in a file");
-            return Err(self.at(&attribute.key, message));
-        }
         if users.is_empty() && !anywhere {
             return Err(self.at(&attribute.key, unknown(&name, command, path)));
         }
         if self
             .settings
             .iter()
-            .any(|setting| setting.path == path && setting.key == own_key)
+            .any(|setting| setting.path == path && setting.key == name)
         {
             return Err(self.at(&attribute.key, format!("`{name}` is set twice")));
         }
+
         let values = values(&attribute.value)
             .map_err(|message| self.at(&attribute.value, format!("`{name}` {message}")))?;
-        users.retain(|(command, _)| !path.is_empty() || is_meant_for(command, &own_key, &values));
-        for (command, arg) in &users {
-            self.check_value(command, (&name, arg), &attribute.value, &values)
-                .map_err(|message| self.at(&attribute.value, message))?;
+        let mut problems = Vec::from_iter(users.iter().filter_map(|(user, _, arg)| {
+            self.check_value(user, (&name, arg), &attribute.value, &values)
+                .err()
+        }));
+        if !problems.is_empty() {
+            let suits_others = problems.len() < users.len();
+            let mut message = problems.swap_remove(0);
+            if suits_others {
+                message += ". Put it in the blocks of the commands that it is for";
+            } else if let Some((_, new, owner)) = REPLACED.iter().find(|(old, ..)| *old == name)
+                && path.is_empty()
+            {
+                message += &format!(". Did you mean `{}`?", in_block(owner, new));
+            }
+            return Err(self.at(&attribute.value, message));
         }
+
         let setting = ProjectSetting {
             path: path.to_vec(),
-            key: own_key,
+            key: name,
             values,
             place: self.place(&attribute.key),
         };
@@ -335,11 +408,15 @@ impl Reader<'_> {
         let long = arg.get_long().unwrap_or_default();
         let flag = !arg.get_action().takes_values();
         let repeatable = matches!(arg.get_action(), ArgAction::Append);
+        let of = match path {
+            [] => String::new(),
+            _ => format!(" of `{}`", path.join(" ")),
+        };
         match value {
             Expression::Bool(_) if flag => return Ok(()),
             _ if flag => return Err(format!("`{name}` takes `true` or `false`")),
             Expression::Array(_) if !repeatable => {
-                return Err(format!("`{name}` takes one value, not a list"));
+                return Err(format!("`{name}`{of} takes one value, not a list"));
             }
             _ => {}
         }
@@ -357,10 +434,6 @@ impl Reader<'_> {
                     Some(ContextValue::Strings(known)) => format!("expected {}", known.join(", ")),
                     _ => "the value is invalid".to_owned(),
                 });
-                let of = match path {
-                    [] => String::new(),
-                    _ => format!(" of `{}`", path.join(" ")),
-                };
                 Err(format!(
                     "`{name}`{of} cannot be `{}`: {why}",
                     values.join(", ")
@@ -379,15 +452,12 @@ fn is_outside_hostname(host: &str) -> bool {
 
 /// Returns the message about a name that is no key in the block of a command.
 fn unknown(name: &str, command: &Command, path: &[String]) -> String {
-    let mut below = command.get_subcommands();
-    if let Some(owner) = below.find(|sub| key_in(sub, name) != name) {
-        return format!("`{name}` works only in the block `{}`", owner.get_name());
+    if let Some(advice) = advice(name, command, path, str::to_owned) {
+        return format!("`{name}` cannot be set here: {advice}");
     }
     let options = options_below(command, path);
-    let mut known: Vec<_> = options.iter().filter_map(|(_, arg)| key_of(arg)).collect();
-    known.sort();
-    known.dedup();
-    let hint = suggest(name, known.iter().map(String::as_str));
+    let known = BTreeSet::from_iter(options.iter().map(|(_, key, _)| key.as_str()));
+    let hint = suggest(name, known);
     let command = match path {
         [] => "no command accepts it".to_owned(),
         _ => format!("`{}` does not accept it", path.join(" ")),
@@ -395,14 +465,16 @@ fn unknown(name: &str, command: &Command, path: &[String]) -> String {
     format!("unknown option `{name}`: {command}{hint}")
 }
 
-/// Returns the options that can be set for a command and its subcommands, each with the path of its command.
+/// Returns the options that can be set for a command and its subcommands, each with the path of its command and its key.
 #[doc(hidden)]
 #[must_use]
-pub fn options_below<'c>(command: &'c Command, path: &[String]) -> Vec<(Vec<String>, &'c Arg)> {
-    let own = command
-        .get_arguments()
-        .filter(|arg| variable(arg).is_some());
-    let mut options: Vec<_> = own.map(|arg| (path.to_vec(), arg)).collect();
+pub fn options_below<'c>(
+    command: &'c Command,
+    path: &[String],
+) -> Vec<(Vec<String>, String, &'c Arg)> {
+    let own = command.get_arguments();
+    let mut options =
+        Vec::from_iter(own.filter_map(|arg| Some((path.to_vec(), settable_key(arg)?, arg))));
     for sub in command.get_subcommands() {
         let below = [path, &[sub.get_name().to_owned()]].concat();
         options.extend(options_below(sub, &below));

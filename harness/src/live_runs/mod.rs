@@ -72,7 +72,7 @@ pub struct LiveRunRequest<'a> {
 /// Where the results of runs on a live cluster go.
 pub struct LiveReportOptions<'a> {
     pub reporter: &'a Reporter,
-    pub repeat_options: &'a str,
+    pub repeat_options: &'a crate::runs::RepeatOptions<'a>,
     pub keep_failed: bool,
     pub interrupt: Interrupt,
 }
@@ -396,7 +396,7 @@ impl<'a> LiveSession<'a> {
         let (target, reporter) = (self.target(), reporting.reporter);
         let request = runner::RunRequest {
             seed: run.seed,
-            folder: Some(run.folder(reporter, reporting.repeat_options)?),
+            folder: Some(run.folder(reporter, &(reporting.repeat_options)(&[&run.scenario]))?),
             keep_failed: reporting.keep_failed,
             interrupt: reporting.interrupt.clone(),
             listener: reporter.printer().listener(&run.scenario.name, target),

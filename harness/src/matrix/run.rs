@@ -21,7 +21,7 @@ use crate::runs::{self, CONFIRMATIONS};
 pub(super) const RECEIPT: &str = "cell.json";
 
 /// Options that the cell itself decides, or with which something else would run.
-const OF_THE_CELL: [&str; 13] = [
+const OF_THE_CELL: &[&str] = &[
     "arch",
     "server-arch",
     "client-arch",
@@ -31,7 +31,6 @@ const OF_THE_CELL: [&str; 13] = [
     "report",
     "seed",
     "strict",
-    "on",
     "cluster",
     "fleet",
     "list",

@@ -150,7 +150,7 @@ fn a_few_lines_are_enough_and_a_block_wins_over_the_defaults() {
     );
     for (option, why) in [
         ("--check=rm", "is a confirmation"),
-        ("--on=mine", "the matrix decides"),
+        ("--cluster=mine", "the matrix decides"),
         ("--", "expected an option"),
     ] {
         let found = problems(&text.replace("--job-var=tag={arch}-{version}", option));

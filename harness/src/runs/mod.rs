@@ -32,7 +32,7 @@ pub use self::new_clusters::{NewClusters, Size};
 use self::reporter::FILES;
 pub use self::reporter::{Reporter, RunsSummary};
 pub use self::selection::{ScenarioSelection, SelectedScenarios};
-pub use self::workers::{ClusterSource, RunOptions, run_all};
+pub use self::workers::{ClusterSource, RepeatOptions, RunOptions, run_all};
 use crate::failure::Failure;
 use crate::job_test::RunPurpose;
 
@@ -303,8 +303,8 @@ mod tests {
     #[test]
     fn the_command_that_repeats_a_run_quotes_its_file() {
         assert_eq!(
-            repeat_command("my own.hcl", 7, " --on mine"),
-            "rehearse run 'my own.hcl' --seed 7 --on mine"
+            repeat_command("my own.hcl", 7, " --cluster mine"),
+            "rehearse run 'my own.hcl' --seed 7 --cluster mine"
         );
     }
 

@@ -52,7 +52,7 @@ pub enum ClusterSource {
 }
 
 /// Returns the options of scenarios for [`repeat_command`](super::repeat_command).
-type RepeatOptions<'o> = dyn Fn(&[&Scenario]) -> String + Sync + 'o;
+pub type RepeatOptions<'o> = dyn Fn(&[&Scenario]) -> String + Sync + 'o;
 
 /// How to run the scenarios.
 pub struct RunOptions<'o> {

@@ -147,7 +147,7 @@ async fn the_printed_block_accepts_the_parts_that_were_not_read_and_no_new_one()
     let own_key = "not_read.configuration.clients.batch.box-1=free";
     let block = [own_key, "not_read.namespace=free"];
     expect(
-        &check.compare("baseline tonight --details").await,
+        &check.compare("baseline tonight --verbose").await,
         31,
         &block,
     );
@@ -162,7 +162,7 @@ async fn the_printed_block_accepts_the_parts_that_were_not_read_and_no_new_one()
     expect(&check.compare(&accepting(own_key)).await, 31, &[new_gap]);
     let group_key = "not_read.configuration.clients.batch=free";
     expect(
-        &check.compare("baseline tonight --details").await,
+        &check.compare("baseline tonight --verbose").await,
         31,
         &[group_key],
     );

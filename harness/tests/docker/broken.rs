@@ -47,7 +47,7 @@ async fn cut(sandbox: &Sandbox, name: &str) -> tokio::process::Child {
     command
         .arg("run")
         .arg(&file)
-        .args(["--on", name, "--report"]);
+        .args(["--cluster", name, "--report"]);
     command.arg(sandbox.folder.path().join("reports"));
     command.stdout(Stdio::null()).stderr(Stdio::piped());
     let mut run = command.spawn().unwrap();
@@ -95,7 +95,7 @@ async fn assert_reported(sandbox: &Sandbox, name: &str, missing: &str) {
     let hint = format!("rehearse down {name} && rehearse up {name}");
     let listed = sandbox.run_ok(&["ls"]).await;
     assert!(listed.contains(&format!("broken: {missing}")), "{listed}");
-    let on = ["run", "leader-failover", "--on", name];
+    let on = ["run", "leader-failover", "--cluster", name];
     let up = ["up", name, "--engine", "simulator"];
     for args in [&["status", name][..], &["start", name], &up, &on] {
         let reports = sandbox.folder.path().join("reports");
@@ -132,7 +132,7 @@ async fn every_command_reports_missing_parts_of_a_cluster() {
         .unwrap();
     let job = concat!(env!("CARGO_MANIFEST_DIR"), "/../jobs/whoami.nomad.hcl");
     let mut run = sandbox.rehearse();
-    run.args(["job", "run", job, "--cluster", "part", "--within", "3s"]);
+    run.args(["job", "run", job, "--cluster", "part", "--timeout", "3s"]);
     let output = sandbox.output(run).await;
     let err = String::from_utf8_lossy(&output.stderr);
     assert!(err.contains("broken: `client-1` is gone"), "{err}");
@@ -192,7 +192,7 @@ async fn text_from_a_cluster_is_escaped() {
     std::fs::write(&file, job).unwrap();
     let id = "=j::error::FORGED";
     let commands: [&[&str]; 5] = [
-        &["job", "run", file.to_str().unwrap(), "--within", "5s"],
+        &["job", "run", file.to_str().unwrap(), "--timeout", "5s"],
         &["job", "status", id],
         &["job", "logs", id],
         &["status"],

@@ -77,7 +77,7 @@ async fn up_status_env_stop_start_down() {
     assert!(logs.contains("server-1 | "), "{logs}");
     let (code, _, err) = sandbox.run(&["logs", "walk", "--format", "json"]).await;
     assert!(
-        code == 0 && err.contains("`--format json` has no effect"),
+        code == 2 && err.contains("`--format json` cannot be used"),
         "{err}"
     );
     let (code, out, _) = sandbox
@@ -267,7 +267,7 @@ async fn reports_are_written_to_the_given_folder_and_can_be_compared() {
         assert!(page.contains("SIMULATED"));
     }
     let sides: Vec<_> = folders.iter().map(|path| path.to_str().unwrap()).collect();
-    let compare = ["compare", sides[0], sides[1], "--details"];
+    let compare = ["compare", sides[0], sides[1], "--verbose"];
     let text = sandbox.run_ok(&compare).await;
     assert!(text.starts_with("the verdicts agree; no diff"), "{text}");
     assert!(text.contains("SIMULATED"), "{text}");
@@ -465,7 +465,7 @@ async fn a_cluster_has_one_run_at_a_time_and_belongs_to_its_state_folder() {
     let reports = sandbox.folder.path().join("reports");
     let run = ["run", file.to_str().unwrap(), "--report"];
     let run = [&run[..], &[reports.to_str().unwrap()]].concat();
-    let on_busy = [&run[..], &["--on", "busy"]].concat();
+    let on_busy = [&run[..], &["--cluster", "busy"]].concat();
 
     let idle = Idle::begin(&sandbox, &on_busy).await;
     idle.assert_refuses(&sandbox, &["down", "busy"]).await;

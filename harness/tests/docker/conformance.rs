@@ -127,7 +127,7 @@ async fn the_first_line_names_an_agent_that_ended_and_the_cause() {
     let client = &target.agents()[1].name;
     target.give_authorities(client, "damaged").await.unwrap();
     target.reload(client).await.unwrap();
-    let command = ["conformance", "--on", target.name()];
+    let command = ["conformance", "--cluster", target.name()];
     let (code, out, err) = sandbox.run(&command).await;
     let (_, json, _) = sandbox
         .run(&[&command[..], &["--format", "json"]].concat())

@@ -90,7 +90,7 @@ async fn jobs_and_faults_work_on_another_architecture() {
         reports.to_str().unwrap(),
     ];
     let ran = sandbox
-        .run_ok(&[&["run", "--on", "far"], &text[..]].concat())
+        .run_ok(&[&["run", "--cluster", "far"], &text[..]].concat())
         .await;
     assert!(ran.contains("1 passed"), "{ran}");
     assert_eq!(ran.contains(", EMULATED: timeouts x"), emulated, "{ran}");

@@ -109,7 +109,7 @@ async fn a_script_that_fails_or_loops_is_reported_with_its_line_and_output() {
     );
 
     let looping = "#!/bin/sh\ntouch /etc/before\nuntil nslookup server.example 2> /dev/null; do\n  sleep 5\ndone\n";
-    let (code, booted) = sandbox.first_boot(looping, &["--limit", "3"]).await;
+    let (code, booted) = sandbox.first_boot(looping, &["--timeout", "3"]).await;
     assert_eq!(code, 30);
     assert_eq!(booted["first"]["end"]["over-time"], 3, "{booted:#}");
     assert!(

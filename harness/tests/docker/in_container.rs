@@ -196,7 +196,7 @@ async fn commands_use_a_cluster_of_the_host_over_tcp() {
     let sandbox = Sandbox::new().await;
     sandbox.run_ok(&["up", "far", "--engine=simulator"]).await;
     let daemon = RemoteDaemon::new(&sandbox, None).await;
-    let scenarios = "run leader-failover leader-isolated job-rollout --on far";
+    let scenarios = "run leader-failover leader-isolated job-rollout --cluster far";
     let printed = daemon.run(0, scenarios).await;
     assert!(printed.contains("3 passed"), "{printed}");
 

@@ -178,7 +178,9 @@ async fn a_relay_that_is_gone_is_not_blamed_on_the_job() {
         .remove_container("rehearse-no-route.relay")
         .await
         .unwrap();
-    let (code, printed) = laptop.run(&sandbox, "run job-rollout --on no-route").await;
+    let (code, printed) = laptop
+        .run(&sandbox, "run job-rollout --cluster no-route")
+        .await;
     assert_eq!(code, Some(31), "{printed}");
     assert!(printed.contains("the cluster's relay failed"), "{printed}");
     sandbox.run_ok(&["down", "no-route"]).await;

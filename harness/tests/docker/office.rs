@@ -471,7 +471,7 @@ async fn a_dead_docker_proxy_is_a_problem_of_this_machine() {
     assert!(code == 10 && err.contains(&cause), "{code}: {out}{err}");
     // This scenario has no containers.
     sandbox
-        .run_ok(&["run", "mutual-tls-refusals", "--on=no-proxy"])
+        .run_ok(&["run", "mutual-tls-refusals", "--cluster=no-proxy"])
         .await;
     sandbox.run_ok(&["down", "no-proxy"]).await;
     sandbox.assert_nothing_left("no-proxy").await;

@@ -13,6 +13,7 @@ crate::tests! {
     a_policy_with_a_byte_order_mark_gets_a_warning: [],
     a_path_in_the_settings_works_from_a_subdirectory: [],
     a_very_long_text_is_aligned: [],
+    the_matrix_is_the_one_that_the_manual_names: [],
 }
 
 /// Runs a line beside a `rehearse.hcl`, and checks its exit code and a part of its output.
@@ -37,6 +38,8 @@ fn a_typing_mistake_gets_a_suggestion() {
         ("run —seed 1", "'--seed'"),
         ("run node-drain,job-rollout", "with blanks"),
         ("up --server 3", "'--servers'"),
+        ("run --on demo", "'--cluster'"),
+        ("scenario new a --format json", "cannot be used"),
         ("rnu", "'run'"),
         ("lint jobs", "rehearse job check"),
         ("up --name demo", "'rehearse up NAME'"),
@@ -96,20 +99,14 @@ fn a_setting_goes_to_the_commands_for_which_it_has_that_meaning() {
     expect("jobs = 2", "rehearse lint tf", 0, "");
     expect("", "REHEARSE_JOBS=2 rehearse lint tf", 0, "");
     expect("jobs = 2", "rehearse config show", 0, "  run\n");
-    expect("jobs = [\"jobs\"]", "rehearse lint tf", 40, "web.nomad.hcl");
-    expect(
-        "",
-        "REHEARSE_JOBS=jobs rehearse lint tf",
-        40,
-        "web.nomad.hcl",
-    );
-    expect(
-        "",
-        "REHEARSE_JOBS=jobs rehearse run node-drain --list",
-        0,
-        "",
-    );
-    expect("region = [\"a\", \"b\"]", "rehearse config show", 0, "a, b");
+    let old = "`lint { job = ... }`";
+    expect("jobs = [\"jobs\"]", "rehearse lint tf", 2, old);
+    expect("", "REHEARSE_JOBS=jobs rehearse lint tf", 2, old);
+    let block = "lint { job = [\"jobs\"] }";
+    expect(block, "rehearse lint tf", 40, "web.nomad.hcl");
+    expect("", "REHEARSE_VERBOSE=1 rehearse lint tf", 0, "");
+    let commands = "up, run, soak\n";
+    expect("keep = true", "rehearse config show", 0, commands);
     expect("with = \"tf\"", "rehearse compare a b", 2, "cannot read `a");
 }
 
@@ -128,9 +125,9 @@ fn an_error_names_the_settings_in_use() {
     );
     expect(
         "",
-        "REHEARSE_JOBS=none rehearse lint tf",
+        "REHEARSE_VAR_FILE=none rehearse lint tf",
         2,
-        "$REHEARSE_JOBS",
+        "$REHEARSE_VAR_FILE",
     );
     expect(
         "",
@@ -178,7 +175,7 @@ fn a_path_in_the_settings_works_from_a_subdirectory() {
         " values:1:",
     );
     expect(
-        "jobs = [\"jobs\"]",
+        "lint { job = [\"jobs\"] }",
         "cd tf; rehearse lint",
         40,
         "web.nomad.hcl",
@@ -196,4 +193,12 @@ fn a_very_long_text_is_aligned() {
     let files = [("a.scenario.hcl", &*format!("{long}=1\n"))];
     let (code, text) = shell(&files, "rehearse scenario fmt a.scenario.hcl");
     assert_eq!(code, Some(0), "{text}");
+}
+
+fn the_matrix_is_the_one_that_the_manual_names() {
+    let (code, text) = shell(&[("ci/matrix.hcl", "")], "rehearse matrix");
+    assert!(
+        code == Some(2) && text.contains("cannot read `matrix.hcl`"),
+        "{text}"
+    );
 }

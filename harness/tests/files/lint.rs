@@ -30,7 +30,7 @@ crate::tests! {
     only_what_would_not_work_fails_the_gate_and_it_comes_first: [],
     terraform_itself_checks_the_other_arguments_if_asked: [Terraform],
     sarif_has_the_fields_that_code_hosts_read: [],
-    the_option_jobs_adds_files_and_folders: [],
+    the_option_job_adds_files_and_folders: [],
     null_for_raw_exec_means_the_default: [],
     a_finding_names_the_line_to_change: [],
 }
@@ -413,7 +413,7 @@ fn sarif_has_the_fields_that_code_hosts_read() {
     );
 }
 
-fn the_option_jobs_adds_files_and_folders() {
+fn the_option_job_adds_files_and_folders() {
     let scratch = tempfile::tempdir().unwrap();
     let job = scratch.path().join("elsewhere.nomad.hcl");
     let text = "job \"elsewhere\" {\n  group \"g\" {\n    tsk \"t\" {\n    }\n  }\n}\n";
@@ -426,7 +426,7 @@ fn the_option_jobs_adds_files_and_folders() {
             .arg(fixtures().join("base"));
         command.args(["--format", "json"]);
         for path in jobs {
-            command.arg("--jobs").arg(path);
+            command.arg("--job").arg(path);
         }
         command.output().unwrap()
     };

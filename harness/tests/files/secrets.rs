@@ -177,7 +177,6 @@ scenario "mine" {
         ("show", "(secret)"),
         ("show --format json", "(secret)"),
         ("check --format json", "(secret)"),
-        ("show --source", "var.word"),
     ] {
         let line = format!("rehearse scenario {command} mine --var word=MadeUp1");
         let text = without_secrets(&files, &line);

@@ -504,7 +504,7 @@ fn jobs_in_json_are_checked_by_job_check_and_lint() {
         let dir = folder(&[("main.tf", ""), ("web.json", &text), ("package.json", "{")]);
         let (exit, shown) = rehearse(dir.path(), &["job", "check", "web.json"], &[]);
         assert!(exit == Some(code) && shown.contains(verdict), "{shown}");
-        let (_, shown) = rehearse(dir.path(), &["lint", ".", "--jobs", "web.json"], &[]);
+        let (_, shown) = rehearse(dir.path(), &["lint", ".", "--job", "web.json"], &[]);
         assert_eq!(
             shown.contains("[job-refused]"),
             rule == Some("[job-refused]"),

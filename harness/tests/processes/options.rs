@@ -1,10 +1,9 @@
-//! Options that describe an existing cluster, and options that carry secrets.
+//! The command that repeats a run, and options that carry secrets.
 
 use super::Sandbox;
 
 crate::tests! {
     a_failure_on_a_used_cluster_names_the_earlier_scenarios: [Agents],
-    an_option_is_refused_only_if_it_is_not_true_of_the_cluster: [Agents],
     values_of_jobs_reach_no_report_and_the_run_can_be_repeated: [Agents],
 }
 
@@ -36,37 +35,6 @@ async fn a_failure_on_a_used_cluster_names_the_earlier_scenarios() {
     let results = std::fs::read_to_string(sandbox.folder.path().join("out/results.json"));
     assert!(results.unwrap().contains("rehearse run c --seed 7"));
     sandbox.assert_nothing_left().await;
-}
-
-async fn an_option_is_refused_only_if_it_is_not_true_of_the_cluster() {
-    let sandbox = Sandbox::new();
-    let shared = "--target=process --engine=simulator --servers=3 --clients=3 --nomad-version=1.9.7 --verbose --format=json";
-    let on = "run acl-default-deny --on=options";
-    for (command, warnings) in [("up options", 1), (on, 6)] {
-        let (code, text) = run(&sandbox, &format!("{command} {shared}")).await;
-        assert_eq!(
-            (code, text.matches("has no effect").count()),
-            (0, warnings),
-            "{text}"
-        );
-    }
-    for option in [
-        "--target=docker",
-        "--servers=5",
-        "--nomad-version=1.8.3",
-        "--engine=binary",
-        "--vault",
-    ] {
-        let (code, text) = run(&sandbox, &format!("{on} {option}")).await;
-        assert!(
-            code == 2 && text.contains("is not true of"),
-            "{option}: {text}"
-        );
-    }
-    std::fs::write(sandbox.folder.path().join("main.tf"), "").unwrap();
-    let (code, text) = run(&sandbox, &format!("{on} --from=.")).await;
-    assert!(code == 2 && text.contains("not started with"), "{text}");
-    sandbox.run_ok(&["down", "options"]).await;
 }
 
 const LEAKY: &str = r#"

@@ -199,7 +199,7 @@ impl Context {
     ) -> Result<ClusterSource, Failure> {
         if let Some(name) = on {
             let cluster = self.open_complete(&name).await?;
-            args.check_against(&cluster, &self.invocation).await?;
+            args.check_network_of(&cluster, &self.invocation).await?;
             // Two runs at the same time would blame the cluster for each other's faults.
             let lock = self.root().lock(&name)?;
             leftovers::undo(&cluster, UndoScope::All, &[]).await?;

@@ -399,9 +399,10 @@ impl LiveRun<'_> {
         listing.announce();
         let terminal = TerminalPrinter::new(context.format, self.steps);
         let reporter = Reporter::open(self.reports, &runs, secrets, terminal);
+        let is_app = watched.is_some_and(|jobs| jobs.mode.is_app());
         let reporting = LiveReportOptions {
             reporter: &reporter,
-            repeat_options: &context.repeat_options,
+            repeat_options: &repeat::for_scenarios(&context.invocation, &runs, is_app),
             keep_failed: self.keep_failed,
             interrupt: signals::interrupt(),
         };

@@ -76,16 +76,15 @@ fn main() -> ExitCode {
 fn run() -> Result<ExitCode, Failure> {
     let folder = std::env::current_dir().unwrap_or_default();
     let (mut command, settings) = settings::command_line(&folder);
-    let names = std::env::vars_os().filter_map(|(name, _)| name.into_string().ok());
-    for problem in settings::misspelt(&command, names) {
-        output::message(&format!("warning: {problem}"));
-    }
     let args: Vec<_> = with_two_dashes(std::env::args_os()).collect();
     let matches = command
         .try_get_matches_from_mut(&args)
         .unwrap_or_else(|error| tips::with_tips(error, &command, &args).exit());
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     let settings = settings?;
+    let text = |word: OsString| word.to_string_lossy().into_owned();
+    let variables = std::env::vars_os().map(|(name, value)| (text(name), text(value)));
+    settings::variables::check(&command, variables)?;
     let invocation = effect::CommandInvocation::new(&matches, &settings);
     if cli.quiet {
         output::set_quiet();
@@ -116,7 +115,7 @@ fn run() -> Result<ExitCode, Failure> {
 }
 
 fn execute(command: RehearseCommand, context: &Context) -> Result<ExitCode, Failure> {
-    output::each_message(&context.invocation.check()?);
+    context.invocation.check()?;
     let runtime = tokio::runtime::Runtime::new().map_err(Failure::environment)?;
     let outcome = runtime.block_on(dispatch(command, context));
     // Not `drop`, which waits: `logs --follow` may have started a read that never ends.

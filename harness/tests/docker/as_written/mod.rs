@@ -295,7 +295,7 @@ async fn nomad_itself_runs_with_the_users_certificates_and_refuses_foreign_ones(
         .run_ok(&[
             "run",
             scenario,
-            "--on",
+            "--cluster",
             "own-tls",
             "--strict",
             "--report",

@@ -194,7 +194,7 @@ impl Terminal {
         environment.extend(agents.environment());
         let names = CLUSTERS.join("|");
         let names =
-            format!(r"(^|[ (])(rehearse up|down|status|heal|compare|--on|--cluster) ({names})\b");
+            format!(r"(^|[ (])(rehearse up|down|status|heal|compare|--cluster) ({names})\b");
         Self {
             agents,
             shell: Shell::open(top, &source(), environment),

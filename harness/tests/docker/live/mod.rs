@@ -136,7 +136,7 @@ async fn the_local_copy_has_no_drift(machines: &Machines, run: &str) {
     machines
         .expect(&inventory, 0, &["3 servers and 3 clients"])
         .await;
-    let run = format!("{run} --on {name} --report local");
+    let run = format!("{run} --cluster {name} --report local");
     machines.expect(&run, 0, &["2 passed"]).await;
     machines
         .expect(&format!("rehearse down {name}"), 0, &[])

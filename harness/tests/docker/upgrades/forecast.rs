@@ -206,7 +206,13 @@ async fn comes_true(name: &str, versions: [&str; 2], too_old: &[&str]) {
     std::fs::write(&scenario, UPGRADE).unwrap();
     let report = format!("--report={}/real", sandbox.folder.path().display());
     sandbox
-        .run_ok(&["run", scenario.to_str().unwrap(), "--on", name, &report])
+        .run_ok(&[
+            "run",
+            scenario.to_str().unwrap(),
+            "--cluster",
+            name,
+            &report,
+        ])
         .await;
     let mut broken = BTreeSet::new();
     for job in &jobs {

@@ -98,7 +98,12 @@ async fn tasks_outlive_a_server_of_nomad_itself_that_is_also_a_client() {
     std::fs::write(&scenario, text).unwrap();
     let report = format!("--report={}/report", sandbox.folder.path().display());
     let out = sandbox
-        .run_ok(&["run", scenario.to_str().unwrap(), "--on=single", &report])
+        .run_ok(&[
+            "run",
+            scenario.to_str().unwrap(),
+            "--cluster=single",
+            &report,
+        ])
         .await;
     assert!(out.contains("1 passed"), "{out}");
 
@@ -167,7 +172,7 @@ async fn a_kept_cluster_gets_one_more_client() {
         .run(&[
             "run",
             &format!("{HERE}/words.scenario.hcl"),
-            "--on=growing",
+            "--cluster=growing",
             &report,
         ])
         .await;

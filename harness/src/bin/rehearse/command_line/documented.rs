@@ -1,9 +1,11 @@
 //! Tests that every command in the documentation is valid.
 
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
 use clap::CommandFactory as _;
 use clap::error::ErrorKind;
+use rehearse_scenario::scenario::{Scenario, built_in};
 
 use crate::command_line::effect::CommandInvocation;
 use crate::command_line::settings::ProjectSettings;
@@ -79,16 +81,23 @@ fn words(command: &str) -> Vec<String> {
     words
 }
 
+/// Returns the scenarios of a command, if all are built in.
+fn named_scenarios(invocation: &CommandInvocation) -> Vec<&'static Scenario> {
+    static SCENARIOS: LazyLock<Vec<Scenario>> = LazyLock::new(built_in);
+    let names = invocation.values("patterns").into_iter();
+    let found = names.map(|name| SCENARIOS.iter().find(|scenario| *name == *scenario.name));
+    found.collect::<Option<_>>().unwrap_or_default()
+}
+
 /// Returns the error if a command is invalid.
 fn error_of(command: &str) -> Option<String> {
     let words = words(command).into_iter().map(std::ffi::OsString::from);
     let args = std::iter::once("rehearse".into()).chain(words);
     let error = match Cli::command().try_get_matches_from(with_two_dashes(args)) {
         Ok(matches) => {
-            return match CommandInvocation::new(&matches, &ProjectSettings::default()).check() {
-                Ok(mut warnings) => warnings.pop(),
-                Err(refusal) => Some(refusal.text()),
-            };
+            let invocation = CommandInvocation::new(&matches, &ProjectSettings::default());
+            let invocation = invocation.with_scenarios(named_scenarios(&invocation));
+            return invocation.check().err().map(|refusal| refusal.text());
         }
         Err(error) => error,
     };

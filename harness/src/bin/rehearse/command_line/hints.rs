@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use clap::{ArgAction, Command};
-use nomad_harness::settings::key_of;
+use nomad_harness::settings::settable_key;
 use rehearse_hcl::nearest;
 use rehearse_plan::lists::quoted;
 
@@ -60,7 +60,7 @@ pub fn notes(invocation: &CommandInvocation, settings: &ProjectSettings) -> Vec<
                 let paths = paths.filter(|path| option != "patterns" || path.extension().is_some());
                 notes.extend(paths.filter_map(similar_path));
             }
-        } else if let Some(key) = key_of(arg)
+        } else if let Some(key) = settable_key(arg)
             && let Some(setting) = shown.iter().find(|setting| setting.key == key)
             && invocation.has_effect(option)
         {

@@ -136,9 +136,6 @@ fn entry(arg: &Arg) -> String {
             text += &format!(" Default: `{}`.", default.to_string_lossy());
         }
     }
-    for alias in arg.get_all_aliases().unwrap_or_default() {
-        text += &format!(" Older name: `--{alias}`.");
-    }
     if arg.is_hide_set() {
         text += " Internal.";
     }

@@ -1,7 +1,9 @@
 //! Builds the command that repeats a run. It contains every option that matters, whether it came from the command
 //! line, the environment or `rehearse.hcl`.
 
+use nomad_harness::runs::ScenarioRun;
 use rehearse_nomad::escape;
+use rehearse_scenario::scenario::Scenario;
 
 use super::effect::{CommandInvocation, is_in};
 use super::secrets;
@@ -35,9 +37,26 @@ pub fn changed_options(invocation: &CommandInvocation) -> Vec<GivenOption<'_>> {
 
 /// Returns the options with which `run` repeats one run of `run` or `soak`.
 pub fn options(invocation: &CommandInvocation) -> String {
-    let mut options = changed_options(invocation);
-    options.retain(|(name, _)| invocation.has_effect(name) && !is_in(NOT_FOR_ONE_RUN, name));
+    let effective = invocation.effective();
+    let mut options = changed_options(&effective);
+    options.retain(|(name, _)| !is_in(NOT_FOR_ONE_RUN, name));
     for_shell(&options, invocation)
+}
+
+/// Returns a function for the options that repeat some scenarios of these runs. `run app` repeats all of them.
+pub fn for_scenarios(
+    invocation: &CommandInvocation,
+    runs: &[ScenarioRun],
+    is_app: bool,
+) -> impl Fn(&[&Scenario]) -> String + use<> {
+    let all = invocation.with_scenarios(runs.iter().map(|run| &run.scenario));
+    move |scenarios| {
+        if is_app {
+            options(&all)
+        } else {
+            options(&all.with_scenarios(scenarios.iter().copied()))
+        }
+    }
 }
 
 /// Quotes options for a shell. A secret becomes a variable, which the shell names if it is not set.
@@ -131,7 +150,7 @@ mod tests {
             path: "shop".to_owned(),
             items: [("a".to_owned(), "OpenSesame42".to_owned())].into(),
         };
-        let scenario = rehearse_scenario::scenario::Scenario::new("a", "").then(step);
+        let scenario = Scenario::new("a", "").then(step);
         assert_eq!(
             options(&invocation.with_scenarios([&scenario])),
             r#" --var word="${SECRET_WORD:?}""#
@@ -163,7 +182,8 @@ mod tests {
                 &crate::command_line::settings::ProjectSettings::default(),
             ))
         };
-        let line = "run a --engine simulator --seed 3 --repeat 2 --jobs 2 --report r --keep-failed --servers 5";
+        let line =
+            "run a --engine simulator --seed 3 --repeat 2 --jobs 2 --report r --keep --servers 5";
         let line: Vec<&str> = line.split(' ').collect();
         assert_eq!(of(&line), " --servers 5 --engine simulator");
         let more = [
@@ -176,7 +196,7 @@ mod tests {
             r#" --job j --job-var n=1 --nomad-var a:user="${SECRET_USER:?}" --nomad-var b:user="${SECRET_USER_2:?}" --request u --request-header Cookie:"${SECRET_COOKIE:?}" --request-header Host:h"#
         );
         assert_eq!(
-            of(&["soak", "--for", "1m", "--on", "mine"]),
+            of(&["soak", "--for", "1m", "--cluster", "mine"]),
             " --cluster mine"
         );
     }

@@ -44,7 +44,7 @@ pub fn of(invocation: &CommandInvocation) -> RunSecrets {
 fn add_option(secrets: &mut RunSecrets, option: &str, text: &str) {
     let (name, value) = text.split_once('=').unwrap_or_default();
     if is_in(
-        "job client-files job-var-file var-file from new-version nomad-binary on",
+        "job client-files job-var-file var-file from new-version nomad-binary cluster",
         option,
     ) {
         secrets.add_public(text);

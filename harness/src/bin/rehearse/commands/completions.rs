@@ -192,10 +192,8 @@ fn next(typed: &[String], known: &Known) -> Vec<String> {
 /// Returns the option that a word names, if the next word is its value.
 fn option<'c>(command: &'c Command, word: &str) -> Option<&'c Arg> {
     let long = word.strip_prefix("--")?;
-    let option = command.get_arguments().find(|arg| {
-        let aliases = arg.get_all_aliases().unwrap_or_default();
-        arg.get_long() == Some(long) || aliases.contains(&long)
-    })?;
+    let mut options = command.get_arguments();
+    let option = options.find(|arg| arg.get_long() == Some(long))?;
     option.get_action().takes_values().then_some(option)
 }
 
@@ -242,7 +240,7 @@ mod tests {
         };
         for (line, expected) in [
             ("status ", "demo usa"),
-            ("run --on ", "demo usa"),
+            ("run --cluster ", "demo usa"),
             ("run --cluster ", "demo usa"),
             ("run ", "mine"),
             ("run --seed ", ""),

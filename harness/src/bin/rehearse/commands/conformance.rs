@@ -34,7 +34,7 @@ pub struct ConformanceArgs {
     #[arg(long)]
     list: bool,
     /// Check this cluster, and keep it [default: a new cluster, removed afterwards].
-    #[arg(long = "cluster", alias = "on", value_name = "NAME")]
+    #[arg(long = "cluster", value_name = "NAME")]
     on: Option<String>,
     /// Number of checks to run at the same time.
     #[arg(long, value_name = "NUMBER", default_value_t = 6)]
@@ -64,7 +64,7 @@ pub async fn run(args: ConformanceArgs, context: &Context) -> Result<ExitCode, F
     if let Some(name) = &args.on {
         let cluster = context.open(name).await?;
         args.cluster
-            .check_against(&cluster, &context.invocation)
+            .check_network_of(&cluster, &context.invocation)
             .await?;
         let _lock = context.root().lock(name)?;
         // The cluster is kept, so after an interrupt the running checks must clean up.

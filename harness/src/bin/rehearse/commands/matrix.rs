@@ -28,9 +28,9 @@ use crate::signals;
 pub struct MatrixArgs {
     #[command(subcommand)]
     command: Option<Command>,
-    /// The file that defines the cells [default: ci/matrix.hcl, or else matrix.hcl].
-    #[arg(long, global = true)]
-    file: Option<PathBuf>,
+    /// The file that defines the cells.
+    #[arg(long, global = true, default_value = "matrix.hcl")]
+    file: PathBuf,
     /// Only those that run for every change, or every night.
     #[arg(long, global = true, value_enum)]
     when: Option<When>,
@@ -82,12 +82,7 @@ enum When {
 }
 
 pub async fn run(args: &MatrixArgs, context: &Context) -> Result<ExitCode, Failure> {
-    let released = Some(Path::new("ci/matrix.hcl")).filter(|path| path.exists());
-    let file = args
-        .file
-        .as_deref()
-        .or(released)
-        .unwrap_or(Path::new("matrix.hcl"));
+    let file = &args.file;
     let mut plans = read(file)?;
     let mut options = format!("--file={}", escape::shell(&file.to_string_lossy()));
     if let Some(when) = args.when {

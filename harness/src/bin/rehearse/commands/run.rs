@@ -61,7 +61,7 @@ pub struct RunArgs {
     /// Run on this cluster, and keep it [default: new clusters, removed afterwards]. If a job of
     /// yours has the same ID as a scenario's job, it is replaced during the run and registered
     /// again after it.
-    #[arg(long = "cluster", alias = "on", value_name = "NAME")]
+    #[arg(long = "cluster", value_name = "NAME")]
     on: Option<String>,
     /// Use up to N clusters at the same time; fewer if this machine is too small.
     #[arg(long, value_name = "N", default_value_t = 1, conflicts_with = "on", value_parser = cluster_count)]
@@ -80,7 +80,7 @@ pub struct RunArgs {
     #[arg(long)]
     allow_commands: bool,
     /// If a run does not pass, stop there and keep the cluster and its jobs.
-    #[arg(long = "keep", alias = "keep-failed")]
+    #[arg(long = "keep")]
     keep_failed: bool,
     /// Exit with 31 if a scenario was skipped, the agents were simulated, a job needs an assumption, or
     /// `--from` may not come up on AWS.
@@ -133,7 +133,8 @@ pub async fn run(mut args: RunArgs, context: &Context) -> Result<ExitCode, Failu
     check_combination(&args, live)?;
     check_commands(&args, &scenarios)?;
     let mut jobs_under_test = read_jobs(&args, &mut scenarios, live, context)?;
-    check_effects(&args, &scenarios, context)?;
+    let selected = scenarios.iter().map(|(_, scenario)| scenario);
+    context.invocation.with_scenarios(selected).check()?;
     let first_seed = args.seed.unwrap_or_else(runs::random_seed);
     let mut runs = repeated(&scenarios, args.repeat, first_seed);
     if let Some(jobs) = &jobs_under_test
@@ -287,34 +288,6 @@ fn check_combination(args: &RunArgs, live: bool) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Checks the options whose effect depends on the scenarios.
-fn check_effects(
-    args: &RunArgs,
-    scenarios: &[(String, Scenario)],
-    context: &Context,
-) -> Result<(), Failure> {
-    let mut selected = scenarios.iter().map(|(_, scenario)| scenario);
-    let printed = context.invocation.check()?;
-    for warning in context
-        .invocation
-        .with_scenarios(selected.clone())
-        .check()?
-    {
-        if !printed.contains(&warning) {
-            output::message(&warning);
-        }
-    }
-    if let Some(name) = &args.on
-        && context.invocation.is_typed("from")
-        && !selected.any(runs::checks_agent_files)
-        && context.root().cluster(name).read()?.spec.adoption.is_none()
-    {
-        let problem = format!("the cluster `{name}` was not started with `--from`");
-        return Err(Failure::input(problem));
-    }
-    Ok(())
-}
-
 /// Refuses scenarios that would run a command on this machine, unless the user allows that.
 fn check_commands(args: &RunArgs, scenarios: &[(String, Scenario)]) -> Result<(), Failure> {
     let mut all = scenarios.iter();
@@ -359,7 +332,10 @@ async fn spread(
         command,
         runs,
         reports: &args.report,
-        repeat_command: &|run| repeat_command(&run.argument, run.seed, &context.repeat_options),
+        repeat_command: &|run| {
+            let invocation = context.invocation.with_scenarios([&run.scenario]);
+            repeat_command(&run.argument, run.seed, &repeat::options(&invocation))
+        },
     };
     args.fleet
         .run(&spread, args.attach.yes, |_, _| {}, context)
@@ -407,13 +383,11 @@ async fn run_here(
     }
     let options = RunOptions {
         agent_files: &agent_files,
-        repeat_options: Some(&|scenarios| {
-            if mode.is_app() {
-                repeat::options(&context.invocation)
-            } else {
-                repeat::options(&context.invocation.with_scenarios(scenarios.iter().copied()))
-            }
-        }),
+        repeat_options: Some(&repeat::for_scenarios(
+            &context.invocation,
+            &runs,
+            mode.is_app(),
+        )),
         keep_failed: args.keep_failed,
         interrupt,
         jobs: usize::from(args.jobs),

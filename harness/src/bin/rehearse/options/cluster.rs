@@ -7,8 +7,7 @@ use std::time::Duration;
 use nomad_harness::failure::Failure;
 use rehearse_cluster::engine::{EngineKind, EngineRequest, parse_binary};
 use rehearse_cluster::local::{ClusterRequest, LocalCluster};
-use rehearse_cluster::process::{self, RuntimeChoice};
-use rehearse_nomad::companion::Product;
+use rehearse_cluster::process::RuntimeChoice;
 use rehearse_nomad::spec::{AgentName, Arch, ClusterSpec, DataSize, Pull, Role, Subnet};
 use rehearse_nomad::target::Target as _;
 use rehearse_nomad::time_scale::TimeScale;
@@ -16,7 +15,6 @@ use rehearse_nomad::twin::OriginalCluster;
 use rehearse_scenario::scenario;
 
 use crate::command_line::effect::CommandInvocation;
-use crate::live::Where;
 use crate::options::network::{JobNetworkChoice, NetworkArgs};
 
 /// Options that describe a new cluster.
@@ -202,47 +200,8 @@ impl ClusterArgs {
         Ok(request)
     }
 
-    /// Refuses a typed option that is not true of an existing cluster: the result would be about another one.
-    pub async fn check_against(
-        &self,
-        cluster: &LocalCluster,
-        given: &CommandInvocation,
-    ) -> Result<(), Failure> {
-        let (wanted, record) = (self.explicit_request()?, cluster.record());
-        let (spec, engine) = (&record.spec, &record.engine);
-        let version = wanted.engine.named_version().await;
-        let has_version = version.is_none_or(|version| version == record.version);
-        let has_program = engine.simulated == (self.engine == EngineKind::Simulator);
-        let wants_processes = given.get("target") == Some(Where::Process);
-        let mut settings = wanted.spec.set.iter();
-        let has_settings = settings.all(|(key, value)| spec.set.get(key) == Some(value));
-        let products = Vec::from_iter(cluster.companions().iter().map(|agent| agent.product));
-        for (option, is_true) in [
-            ("target", wants_processes == (record.docker == process::ID)),
-            ("engine", self.engine == EngineKind::Auto || has_program),
-            ("nomad-version", has_version),
-            ("nomad-binary", has_program && has_version),
-            ("image", has_program),
-            ("servers", self.servers == Some(spec.servers)),
-            ("clients", self.clients == Some(spec.clients)),
-            ("arch", self.arch == Some(spec.arch)),
-            ("region", wanted.spec.regions().eq(spec.regions())),
-            ("datacenter", self.datacenter == spec.datacenter),
-            ("set", has_settings),
-            ("consul", products.contains(&Product::Consul)),
-            ("vault", products.contains(&Product::Vault)),
-        ] {
-            if given.is_typed(option) && !is_true {
-                let name = &spec.name;
-                let problem = format!("`--{option}` is not true of the existing cluster `{name}`");
-                return Err(Failure::input(problem).hint(format!("rehearse status {name}")));
-            }
-        }
-        self.check_network_of(cluster, given).await
-    }
-
     /// A closed network is a protection, so it must be true wherever the user has asked for it.
-    async fn check_network_of(
+    pub async fn check_network_of(
         &self,
         cluster: &LocalCluster,
         given: &CommandInvocation,

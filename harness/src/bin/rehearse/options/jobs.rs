@@ -49,7 +49,7 @@ pub struct JobArgs {
     files: FileArgs,
     /// How long to wait for each job, e.g. `90s` or `5m`, in addition to the time for which it must be
     /// healthy according to its file.
-    #[arg(long, alias = "job-within", requires = "job_files", value_name = "TIME", default_value = "120s", value_parser = duration_or_seconds)]
+    #[arg(long, requires = "job_files", value_name = "TIME", default_value = "120s", value_parser = duration_or_seconds)]
     job_timeout: Duration,
 }
 

@@ -4,7 +4,6 @@
 use std::sync::OnceLock;
 
 use nomad_harness::failure::Failure;
-use nomad_harness::settings::{CLUSTER, key_of};
 
 /// The built-in default name of a cluster.
 pub const DEFAULT: &str = "default";
@@ -46,16 +45,13 @@ pub struct ClusterName {
     pub by_option: ClusterOption,
 }
 
-/// Returns whether an argument takes the name of a cluster, and falls back to the default one. `run --cluster` does
-/// not: its key is `on`.
+/// Returns whether a positional argument takes the name of a cluster, and falls back to the default one.
 pub fn is_cluster(arg: &clap::Arg) -> bool {
     let by_default = arg
         .get_default_values()
         .iter()
         .any(|value| *value == default_cluster());
-    let is_positional =
-        arg.is_positional() && (takes_agents(arg) || (by_default && arg.get_id() == "name"));
-    is_positional || key_of(arg).as_deref() == Some(CLUSTER)
+    arg.is_positional() && (takes_agents(arg) || (by_default && arg.get_id() == "name"))
 }
 
 /// Returns whether an argument takes names of agents.

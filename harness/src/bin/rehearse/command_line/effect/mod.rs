@@ -1,5 +1,5 @@
-//! Warns about a typed option that has no effect, and refuses one that would mislead. A value from `rehearse.hcl` or
-//! the environment is ignored silently, because it may be meant for other commands.
+//! Refuses a typed option that cannot take effect. A value from `rehearse.hcl` or the environment is ignored silently,
+//! because it may be meant for other commands.
 
 mod table;
 #[cfg(test)]
@@ -14,7 +14,7 @@ use nomad_harness::failure::Failure;
 use nomad_harness::runs;
 use rehearse_scenario::scenario::Scenario;
 
-use self::table::{IGNORED, REFUSED};
+use self::table::RULES;
 use crate::command_line::settings::ProjectSettings;
 
 /// A situation in which options have no effect.
@@ -22,7 +22,7 @@ struct Rule {
     commands: &'static [&'static str],
     when: fn(&CommandInvocation) -> bool,
     options: Options,
-    /// The end of the sentence "`--option` has no effect", or "cannot be used".
+    /// The end of the sentence "`--option` cannot be used".
     why: &'static str,
 }
 
@@ -36,7 +36,7 @@ impl Options {
     fn contains(&self, option: &str) -> bool {
         match self {
             Self::These(lists) => lists.iter().any(|list| is_in(list, option)),
-            Self::AllExcept(list) => !is_in(list, option) && !is_in("format quiet", option),
+            Self::AllExcept(list) => !is_in(list, option) && !is_in("format quiet verbose", option),
         }
     }
 }
@@ -92,27 +92,36 @@ impl CommandInvocation {
         }
     }
 
-    /// Returns a warning for each typed option that has no effect. Fails if one would mislead.
-    pub fn check(&self) -> Result<Vec<String>, Failure> {
-        let (mut warnings, mut problems) = (Vec::new(), Vec::new());
+    /// Fails if a typed option cannot take effect.
+    pub fn check(&self) -> Result<(), Failure> {
+        // The command of a fleet's worker was not typed: it also has the values of `rehearse.hcl`.
+        if self.has("share") {
+            return Ok(());
+        }
+
+        let mut problems = Vec::new();
         for arg in &self.args {
-            let (option, shown) = (name_of(arg), self.describe(arg));
-            // The command of a fleet's worker was not typed: it also has the values of `rehearse.hcl`.
-            if !self.is_typed(option) || self.has("share") {
-                continue;
-            }
-            if let Some(why) = self.reason(REFUSED, option)
-                && !self.has("list print")
+            if self.is_typed(name_of(arg))
+                && let Some(why) = self.why_without_effect(name_of(arg))
             {
-                problems.push((format!("{shown} cannot be used {why}"), None));
-            } else if let Some(why) = self.reason(IGNORED, option) {
-                warnings.push(format!("warning: {shown} has no effect {why}"));
+                problems.push((format!("{} cannot be used {why}", self.describe(arg)), None));
             }
         }
         if problems.is_empty() {
-            return Ok(warnings);
+            return Ok(());
         }
         Err(Failure::in_files(problems))
+    }
+
+    /// Returns the command without the options that would be refused if they were typed.
+    pub fn effective(&self) -> Self {
+        let mut rest = self.clone();
+        rest.args.retain(|arg| self.has_effect(name_of(arg)));
+        if rest.args.len() == self.args.len() {
+            return rest;
+        }
+        // Others may have had an effect only together with those.
+        rest.effective()
     }
 
     fn describe(&self, arg: &Arg) -> String {
@@ -124,11 +133,11 @@ impl CommandInvocation {
     }
 
     pub fn has_effect(&self, option: &str) -> bool {
-        self.reason(REFUSED, option).is_none() && self.reason(IGNORED, option).is_none()
+        self.why_without_effect(option).is_none()
     }
 
-    fn reason(&self, rules: &[Rule], option: &str) -> Option<&'static str> {
-        let rule = rules.iter().find(|rule| {
+    fn why_without_effect(&self, option: &str) -> Option<&'static str> {
+        let rule = RULES.iter().find(|rule| {
             rule.commands.contains(&self.name.as_str())
                 && rule.options.contains(option)
                 && (rule.when)(self)

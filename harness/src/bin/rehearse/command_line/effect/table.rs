@@ -1,4 +1,4 @@
-//! When options have no effect. The first rule that applies gives the reason.
+//! When options cannot take effect. The first rule that applies gives the reason.
 
 use nomad_harness::runs::checks_agent_files;
 use rehearse_nomad::target::Capability;
@@ -42,8 +42,20 @@ const BOOT: &str = "as-written allow-failed-boot only-region open-ports static-j
 const FLEET: &str = "namespace node-pool program workers";
 const ATTACH: &str = "attach attach-tag";
 
-/// An option is an error if something else would run than what it names.
-pub(super) const REFUSED: &[Rule] = &[
+/// `--verbose` has no rule: it asks for more output, so nothing is untested if there is none.
+pub(super) const RULES: &[Rule] = &[
+    Rule {
+        commands: &["run", "conformance"],
+        when: |given| given.has("list"),
+        options: AllExcept("list patterns var filter"),
+        why: "with `--list`, which runs nothing",
+    },
+    Rule {
+        commands: &["soak"],
+        when: |given| given.has("print") && !given.has("shrink"),
+        options: AllExcept("print for seed seeds without long-faults scheduler"),
+        why: "with `--print`, which runs nothing",
+    },
     Rule {
         commands: &["run"],
         when: |given| {
@@ -103,12 +115,6 @@ pub(super) const REFUSED: &[Rule] = &[
         why: "with `--fleet`: its workers create their own clusters",
     },
     Rule {
-        commands: &["run"],
-        when: |given| given.has("fleet") && given.no_scenario(checks_agent_files),
-        options: These(&["from"]),
-        why: "with `--fleet`: its workers boot no configuration",
-    },
-    Rule {
         commands: &["run", "soak"],
         when: |given| given.has("fleet"),
         options: These(&["like"]),
@@ -161,21 +167,11 @@ pub(super) const REFUSED: &[Rule] = &[
         ]),
         why: "without `--job`",
     },
-];
-
-/// All others get a warning: scripts give the same options to several commands.
-pub(super) const IGNORED: &[Rule] = &[
-    Rule {
-        commands: &["run", "conformance"],
-        when: |given| given.has("list"),
-        options: AllExcept("list patterns var filter"),
-        why: "with `--list`, which runs nothing",
-    },
     Rule {
         commands: &["soak"],
         when: |given| given.has("shrink"),
         options: These(&[
-            "for seed seeds without long-faults scheduler print keep verbose fleet yes",
+            "for seed seeds without long-faults scheduler print keep fleet yes",
             FLEET,
         ]),
         why: "with `--shrink`, which repeats the steps of an earlier soak here",
@@ -185,12 +181,6 @@ pub(super) const IGNORED: &[Rule] = &[
         when: |given| given.has("scheduler") && !given.has("shrink"),
         options: These(&["long-faults"]),
         why: "with `--scheduler`, in which Nomad loses clients anyway",
-    },
-    Rule {
-        commands: &["soak"],
-        when: |given| given.has("print") && !given.has("shrink"),
-        options: AllExcept("print for seed seeds without long-faults scheduler"),
-        why: "with `--print`, which runs nothing",
     },
     Rule {
         commands: &["run"],
@@ -251,14 +241,8 @@ pub(super) const IGNORED: &[Rule] = &[
     Rule {
         commands: &["run", "soak"],
         when: |given| given.has("fleet"),
-        options: These(&["keep verbose"]),
+        options: These(&["keep"]),
         why: "with `--fleet`: its workers create and remove their own clusters",
-    },
-    Rule {
-        commands: &["run", "soak", "job test"],
-        when: |given| given.is_json() || given.has("quiet"),
-        options: These(&["verbose"]),
-        why: "with `--quiet` or `--format json`, which print no steps",
     },
     Rule {
         commands: &["run"],
@@ -305,13 +289,13 @@ pub(super) const IGNORED: &[Rule] = &[
         why: "here: only scenarios without clients, such as `cluster-upgrade`, get the snapshot",
     },
     Rule {
-        commands: &["run"],
+        commands: &["run", "soak"],
         when: |given| given.no_scenario(|scenario| scenario.exact_cluster().clients != Some(0)),
         options: These(&["clients client-arch"]),
         why: "here: these scenarios have no clients",
     },
     Rule {
-        commands: &["run"],
+        commands: &["run", "soak"],
         when: |given| given.no_scenario(|scenario| scenario.needs().contains(&Capability::Upgrade)),
         options: These(&["upgrade-to"]),
         why: "here: none of these scenarios upgrades an agent",
@@ -345,12 +329,6 @@ pub(super) const IGNORED: &[Rule] = &[
     },
     Rule {
         commands: &["up"],
-        when: |given| !given.has("from job"),
-        options: These(&["verbose"]),
-        why: "without `--from` or `--job`",
-    },
-    Rule {
-        commands: &["up"],
         when: CommandInvocation::has_configuration,
         options: These(&[SHAPE]),
         why: "with `--from`: the configuration decides that",
@@ -376,14 +354,15 @@ pub(super) const IGNORED: &[Rule] = &[
     Rule {
         commands: NEW_CLUSTERS,
         when: |given| given.is("engine", "simulator"),
-        options: These(&["license"]),
+        options: These(&["license nomad-binary image"]),
         why: "on simulated agents",
     },
     Rule {
         commands: NEW_CLUSTERS,
         when: |given| {
             given.is("engine", "simulator binary image")
-                && !given.has("upgrade-to")
+                // Jobs and inventories may bring Consul or Vault with them.
+                && !given.has("upgrade-to job job_files like from")
                 && !given.has(COMPANIONS)
         },
         options: These(&["releases release-key"]),
@@ -410,14 +389,8 @@ pub(super) const IGNORED: &[Rule] = &[
     Rule {
         commands: &["plan"],
         when: |given| given.has("run against"),
-        options: These(&["verbose user-data"]),
+        options: These(&["user-data"]),
         why: "with `--run` or `--against`",
-    },
-    Rule {
-        commands: &["plan"],
-        when: |given| given.has("user-data"),
-        options: These(&["verbose"]),
-        why: "with `--user-data`",
     },
     Rule {
         commands: &["lint"],
@@ -440,7 +413,7 @@ pub(super) const IGNORED: &[Rule] = &[
     Rule {
         commands: &["compare"],
         when: CommandInvocation::compares_with,
-        options: These(&["gate tolerance slack verbose"]),
+        options: These(&["gate tolerance slack"]),
         why: "with `--with`, which compares no runs",
     },
     Rule {

@@ -77,7 +77,7 @@ const WITHOUT_RULE: &[(&str, &str)] = &[
     ("down", "cluster"),
     ("sweep", "images"),
     ("plan", "run boot-image timeout once"),
-    ("lint", "job sarif verbose validate rules fail-on"),
+    ("lint", "job sarif validate rules fail-on"),
     ("lever", "target attach attach-tag ssh-config yes"),
     ("inject", "cluster"),
     ("heal", "target yes forget"),
@@ -108,7 +108,7 @@ fn unclassified(cli: &Command) -> Vec<String> {
         let Some(option) = arg.get_long() else {
             continue;
         };
-        let has_rule = REFUSED.iter().chain(IGNORED).any(|rule| {
+        let has_rule = RULES.iter().any(|rule| {
             matches!(rule.options, Options::These(_))
                 && rule.commands.contains(&command.as_str())
                 && rule.options.contains(option)
@@ -116,7 +116,7 @@ fn unclassified(cli: &Command) -> Vec<String> {
         let needs_none = WITHOUT_RULE
             .iter()
             .any(|(name, list)| *name == command && is_in(list, option));
-        if !has_rule && !needs_none {
+        if !has_rule && !needs_none && option != "verbose" {
             missing.push(format!("{command} --{option}"));
         }
     }
@@ -137,7 +137,7 @@ fn every_option_is_classified() {
 #[test]
 fn the_rules_name_only_options_that_exist() {
     let all = arguments(&Cli::command(), "");
-    for rule in REFUSED.iter().chain(IGNORED) {
+    for rule in RULES {
         let list = match rule.options {
             Options::These(lists) => lists.join(" "),
             Options::AllExcept(list) => list.to_owned(),
@@ -164,15 +164,15 @@ fn parse(file: &str, line: &str) -> CommandInvocation {
 }
 
 #[test]
-fn an_option_without_effect_gets_a_warning_only_if_it_is_typed() {
+fn an_option_without_effect_is_refused_only_if_it_is_typed() {
     for (line, option, value) in [
         ("run --list", "seed", "1"),
-        ("run --on a", "servers", "5"),
+        ("run --cluster a", "servers", "5"),
         ("run --target aws", "set", "a=1"),
         ("run --target aws", "from", "a"),
         ("run", "workers", "2"),
         ("run", "var-file", "a"),
-        ("run job-rollout --on a", "from", "a"),
+        ("run job-rollout --cluster a", "from", "a"),
         ("run job-rollout --from a", "datacenter", "b"),
         ("run job-rollout", "agent-config", "a"),
         ("run job-rollout", "snapshot", "a"),
@@ -180,21 +180,23 @@ fn an_option_without_effect_gets_a_warning_only_if_it_is_typed() {
         ("run leader-failover --job a", "new-version", "b"),
         ("run cluster-upgrade --from a", "only-region", "b"),
         ("soak --shrink a", "seed", "1"),
-        ("conformance --on a", "engine", "binary"),
+        ("conformance --cluster a", "engine", "binary"),
         ("up", "var", "a=1"),
+        ("run job-rollout --from a", "servers", "1"),
+        ("up --engine simulator", "nomad-binary", "a"),
         ("plan -", "var", "a=1"),
         ("lint", "download", "a=b"),
         ("compare a b", "var", "a=1"),
         ("pki create", "format", "json"),
     ] {
         let typed = format!("{line} --{option} {value}");
-        let message = parse("", &typed).check().expect(&typed).concat();
+        let message = parse("", &typed).check().expect_err(&typed).text();
         assert!(
             message.contains(&format!("`--{option}")),
             "{typed}: {message}"
         );
         let file = format!("{} = \"{value}\"\n", option.replace('-', "_"));
-        assert_eq!(parse(&file, line).check().expect(&typed), [""; 0]);
+        parse(&file, line).check().expect(&typed);
     }
 }
 
@@ -230,10 +232,13 @@ fn options_with_an_effect_are_accepted() {
     for line in [
         "run job-rollout --from a --static-join --var-file b --repeat 2 --job c --new-version d",
         "run cluster-upgrade --from a --servers 1 --snapshot b --agent-config c --upgrade-to 1.11.3",
-        "run cluster-upgrade --from a --on b",
-        "run --target aws --attach a --yes --job b --job-var c=1 --request d --check e --strict --keep-failed --seed 1",
+        "run cluster-upgrade --from a --cluster b",
+        "job test a --engine binary --releases b",
+        "run --list --verbose",
+        "up --verbose --quiet",
+        "run --target aws --attach a --yes --job b --job-var c=1 --request d --check e --strict --keep --seed 1",
     ] {
-        assert_eq!(parse("", line).check().expect(line), [""; 0]);
+        parse("", line).check().expect(line);
     }
 }
 
@@ -243,7 +248,7 @@ fn a_configuration_for_all_commands_is_not_booted_by_a_run() {
     for (file, line, boots) in [
         ("from = \"a\"\n", "run job-rollout", false),
         (block, "run job-rollout", true),
-        (block, "run job-rollout --on b", false),
+        (block, "run job-rollout --cluster b", false),
         (block, "run job-rollout --target aws", false),
         ("", "run job-rollout --from a", true),
         ("", "run cluster-upgrade --from a", false),
@@ -258,9 +263,16 @@ fn the_command_that_repeats_a_run_has_no_option_without_effect() {
     let file = "servers = 5\nfrom = \"a\"\nstatic_join = true\nupgrade_to = \"1.11.3\"\n";
     for (line, expected) in [
         ("run job-rollout", " --servers 5"),
-        ("run job-rollout --on b", " --cluster b"),
+        ("run job-rollout --cluster b", " --cluster b"),
         ("run job-rollout --from c", " --from c --static-join"),
     ] {
         assert_eq!(repeat::options(&parse(file, line)), expected);
     }
+}
+
+#[test]
+fn an_option_is_not_repeated_without_the_one_that_gave_it_an_effect() {
+    let line = "run job-rollout --engine binary --upgrade-to 1.11.3 --releases a";
+    let options = repeat::options(&parse("", line));
+    assert_eq!(options, " --engine binary");
 }

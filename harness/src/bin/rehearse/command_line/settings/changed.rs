@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use clap::CommandFactory as _;
 use nomad_harness::job_test::{ChangedOption, OldTree};
-use nomad_harness::settings::{self, ProjectSetting, key_of, variable};
+use nomad_harness::settings::{self, ProjectSetting, settable_key, variable};
 
 use super::{FILE, NAMED, ProjectSettings, file, innermost, paths};
 use crate::Cli;
@@ -28,7 +28,7 @@ impl ProjectSettings {
         let command = Vec::from_iter(invocation.name.split(' ').map(str::to_owned));
         let mut changed = Vec::new();
         for arg in &invocation.args {
-            let (Some(variable), Some(key)) = (variable(arg), key_of(arg)) else {
+            let Some(key) = settable_key(arg) else {
                 continue;
             };
             let [before, now] = [&old, &new].map(|entries| innermost(entries, &command, &key));
@@ -39,7 +39,8 @@ impl ProjectSettings {
                 [before, now].map(|entry| entry.map_or(Vec::new(), |entry| entry.values.clone()));
             if before != now
                 && !invocation.is_typed(name_of(arg))
-                && crate::context::variable(&variable).is_none()
+                && variable(&command, arg)
+                    .is_none_or(|name| crate::context::variable(&name).is_none())
             {
                 changed.push(ChangedOption {
                     key,

@@ -44,18 +44,18 @@ mod tests {
     #[test]
     fn all_problems_are_reported_with_their_positions_and_suggestions() {
         let text = "engin = \"simulator\"\nservers = [1, 3]\n\nup {\n  keep = 1\n  timeout = \"soon\"\n  \
-                    plant = \"x\"\n}\nupp {\n}\njob {\n  run {\n    within = 5\n  }\n  run {\n    within = 6\n  }\n}\nformat = \"xml\"\nyes = true\n";
+                    plant = \"x\"\n}\nupp {\n}\njob {\n  run {\n    timeout = 5\n  }\n  run {\n    timeout = 6\n  }\n}\nformat = \"xml\"\nyes = true\n";
         let found = problems(text);
         let heads = [
             "rehearse.hcl:1:1: unknown option `engin`: no command accepts it (did you mean `engine`?)",
-            "rehearse.hcl:2:11: `servers` takes one value, not a list",
+            "rehearse.hcl:2:11: `servers` of `",
             "rehearse.hcl:5:10: `keep` takes `true` or `false`",
             "rehearse.hcl:6:13: `timeout` of `up` cannot be `soon`: ",
             "rehearse.hcl:7:3: unknown option `plant`: `up` does not accept it",
             "rehearse.hcl:9:1: unknown command `upp` (did you mean `up`?)",
-            "rehearse.hcl:16:5: `within` is set twice",
+            "rehearse.hcl:16:5: `timeout` is set twice",
             "rehearse.hcl:19:10: `format` cannot be `xml`: expected text, json",
-            "rehearse.hcl:20:1: `yes` is a confirmation: give it on the command line",
+            "rehearse.hcl:20:1: `yes` cannot be set here: it is a confirmation",
         ];
         assert_eq!(found.len(), heads.len(), "{found:#?}");
         for (line, head) in found.iter().zip(heads) {

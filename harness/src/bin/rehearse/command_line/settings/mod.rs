@@ -7,18 +7,18 @@
 mod changed;
 mod file;
 mod paths;
+pub mod variables;
 
 use std::path::{Path, PathBuf};
 
+use clap::builder::FalseyValueParser;
 use clap::{Arg, ArgAction, Command, CommandFactory as _, Parser as _};
 use nomad_harness::failure::Failure;
 use nomad_harness::job_test::SupportingJobBlock;
 use nomad_harness::settings::{
-    self, CLUSTER, PREFIX, ProjectSetting, SUPPORTING_JOB, SettingsError, is_meant_for, key_of,
-    variable,
+    self, CLUSTER, ProjectSetting, SUPPORTING_JOB, SettingsError, reaches, settable_key, variable,
 };
 use rehearse_cluster::process::RuntimeChoice;
-use rehearse_hcl::nearest;
 
 use crate::Cli;
 use crate::command_line::effect::name_of;
@@ -135,47 +135,6 @@ struct ClusterOptions {
     cluster: ClusterArgs,
 }
 
-/// Known variables that do not set an option. They are for this program, for the one in containers, and for tests.
-const OTHERS: &[&str] = &[
-    NAMED,
-    rehearse_jobspec::TIME_SCALE,
-    rehearse_tools::docker::ENGINE_VERSION,
-    "REHEARSE_AGENT",
-    rehearse_jobspec::version::ANNOUNCED,
-    rehearse_jobspec::version::FOLLOWED,
-    rehearse_cluster::cluster::KEEP_CLUSTER,
-    rehearse_nomad::environment::DOCKER_SOCKET,
-    "REHEARSE_PLANT",
-    "REHEARSE_RELEASE_KEY_ADDRESS",
-    "REHEARSE_REQUIRE",
-    "REHEARSE_TERRAFORM_PLUGINS",
-    "REHEARSE_TEST_JOB",
-    "REHEARSE_TEST_LOAD",
-    "REHEARSE_TEST_PROFILE",
-    "REHEARSE_TEST_RECORDING",
-    "REHEARSE_TEST_UPDATE",
-    "REHEARSE_UPDATE_DOCS",
-];
-
-/// Returns a warning for each unknown variable whose name is similar to a known one. Others with the same prefix may
-/// belong to the user's scripts.
-pub fn misspelt(command: &Command, names: impl Iterator<Item = String>) -> Vec<String> {
-    let mut known = vec![CLUSTER_VARIABLE.to_owned()];
-    known.extend(OTHERS.iter().map(ToString::to_string));
-    let options = settings::options_below(command, &[]);
-    known.extend(options.iter().filter_map(|(_, arg)| variable(arg)));
-    let unknown = names.filter(|name| name.starts_with(PREFIX) && !known.contains(name));
-    let warnings = unknown.filter_map(|name| {
-        // Compared without the prefix, which would make all names similar.
-        let names = known.iter().filter_map(|known| known.strip_prefix(PREFIX));
-        let near = nearest(name.strip_prefix(PREFIX)?, names)?;
-        Some(format!(
-            "ignoring the unknown variable {name} (did you mean {PREFIX}{near}?)"
-        ))
-    });
-    warnings.collect()
-}
-
 /// Searches the file in the folder and its parents.
 fn find(folder: &Path) -> Result<Option<PathBuf>, SettingsError> {
     if let Some(named) = std::env::var_os(NAMED) {
@@ -204,13 +163,16 @@ fn leak(text: String) -> &'static str {
 }
 
 fn with_default(mut arg: Arg, entries: &[ProjectSetting], path: &[String]) -> Arg {
-    let Some(name) = variable(&arg) else {
+    let Some(key) = settable_key(&arg) else {
         return arg;
     };
-    let key = key_of(&arg).unwrap_or_default();
-    if crate::context::variable(&name).is_none_or(|value| is_meant_for(path, &key, &[value])) {
+    if let Some(name) = variable(path, &arg) {
         // Hidden in the help, because the names follow a rule: see docs/configuration.md.
         arg = arg.env(leak(name)).hide_env(true);
+    }
+    // A variable reaches the flags of several commands, so all must accept the same values, such as `1`.
+    if matches!(arg.get_action(), ArgAction::SetTrue) {
+        arg = arg.value_parser(FalseyValueParser::new());
     }
     match innermost(entries, path, &key) {
         Some(setting) if matches!(arg.get_action(), ArgAction::Append) => {
@@ -229,8 +191,7 @@ fn innermost<'a>(
 ) -> Option<&'a ProjectSetting> {
     entries
         .iter()
-        .filter(|setting| setting.key == key && path.starts_with(&setting.path))
-        .filter(|setting| !setting.path.is_empty() || is_meant_for(path, key, &setting.values))
+        .filter(|setting| setting.key == key && reaches(&setting.path, path, key))
         .max_by_key(|setting| setting.path.len())
 }
 
@@ -285,29 +246,26 @@ impl ProjectSettings {
     ) {
         for arg in command.get_arguments() {
             // Commands that take the cluster as an argument also have `--cluster`, so do not list it twice.
-            if arg.is_positional() && names::is_cluster(arg) && has_cluster(command) {
+            if names::is_cluster(arg) && has_cluster(command) {
                 continue;
             }
-            let named = variable(arg).zip(key_of(arg));
             // Without the option `--cluster`, only the top of the file applies.
-            let (path_in_file, named) = match named {
+            let (path_in_file, key, variable) = match settable_key(arg) {
+                Some(key) => (path, key, variable(path, arg)),
                 None if names::is_cluster(arg) => {
-                    (&[][..], Some((CLUSTER_VARIABLE.into(), CLUSTER.into())))
+                    (&[][..], CLUSTER.into(), Some(CLUSTER_VARIABLE.into()))
                 }
-                named => (path, named),
-            };
-            let Some((variable, key)) = named else {
-                continue;
+                None => continue,
             };
             let defaults = arg.get_default_values().iter();
             let mut default: Vec<String> = defaults
                 .map(|value| value.to_string_lossy().into())
                 .collect();
-            if default.is_empty() && names::is_cluster(arg) {
+            if default.is_empty() && variable.as_deref() == Some(CLUSTER_VARIABLE) {
                 default.push(names::default_cluster().into());
             }
-            let (values, origin) = if let Some(value) = environment(&variable)
-                && is_meant_for(path, &key, std::slice::from_ref(&value))
+            let (values, origin) = if let Some(variable) = variable
+                && let Some(value) = environment(&variable)
             {
                 (vec![value], OptionOrigin::Environment(variable))
             } else if let Some(setting) = innermost(&self.entries, path_in_file, &key) {
@@ -380,82 +338,79 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn a_renamed_option_takes_its_old_key_and_no_key_of_another_option() {
-        for (words, old, new, given) in [
-            ("job run a.hcl", "within", "timeout", "7"),
-            ("plan a --run", "limit", "timeout", "7"),
-            ("plan a --run", "base_image", "boot_image", "x"),
-            ("lint a", "jobs", "job", "x"),
-        ] {
-            let line: Vec<&str> = words.split(' ').collect();
-            let set = |key: &str| format!("{key} = \"{given}\"\n");
-            let blocks = &line[..if line[0] == "job" { 2 } else { 1 }];
-            let nested = |inner, block| format!("{block} {{\n{inner}}}\n");
-            let in_block = |text: String| blocks.iter().rev().fold(text, nested);
-            for text in [set(old), in_block(set(old)), in_block(set(new))] {
-                assert_eq!(value(&text, &line, new), [given], "{text}");
-            }
-            assert_eq!(value(&set(new), &line, new), value("", &line, new), "{new}");
-            for name in [old, new] {
-                let option = format!("--{}={given}", name.replace('_', "-"));
-                assert_eq!(value("", &[&line[..], &[&option]].concat(), new), [given]);
-            }
-            let both = in_block(set(old) + &set(new));
-            assert!(settings::read(FILE, &both, &Cli::command(), &refused).is_err());
+    fn no_option_has_a_second_name() {
+        for (command, key, arg) in settings::options_below(&Cli::command(), &[]) {
+            assert_eq!(arg.get_all_aliases(), None, "{command:?} {key}");
         }
     }
 
     #[test]
-    fn a_renamed_flag_keeps_its_old_name_and_ignores_the_key_of_other_commands() {
-        for (words, old, new, id) in [
-            ("run", "keep-failed", "keep", "keep_failed"),
-            ("soak --for 1m", "keep-failed", "keep", "keep_failed"),
-            ("compare a b", "details", "verbose", "verbose"),
-            ("lint", "notes", "verbose", "verbose"),
-            ("plan", "all", "verbose", "verbose"),
+    fn a_flag_at_the_top_reaches_every_command_that_has_it() {
+        for (line, id) in [
+            ("up", "keep"),
+            ("run", "keep_failed"),
+            ("soak --for 1m", "keep_failed"),
+            ("compare a b", "verbose"),
+            ("lint", "verbose"),
+            ("plan", "verbose"),
         ] {
-            let line: Vec<&str> = words.split(' ').collect();
-            let set = |name: &str| format!("{} = true\n", settings::key(name));
-            assert_eq!(value(&set(old), &line, id), ["true"], "{words}");
-            assert_eq!(value(&set(new), &line, id), ["false"], "{words}");
-            for name in [old, new] {
-                let typed = format!("{words} --{name}");
-                let line: Vec<&str> = typed.split(' ').collect();
-                assert_eq!(value("", &line, id), ["true"], "{typed}");
-            }
+            let words = Vec::from_iter(line.split(' '));
+            let set = value("keep = true\nverbose = true\n", &words, id);
+            assert_eq!(set, ["true"], "{line}");
         }
     }
 
     #[test]
-    fn a_new_name_outside_of_its_block_names_the_block() {
-        let error = settings::read(FILE, "job_timeout = 5\n", &Cli::command(), &refused);
-        let expected = "rehearse.hcl:1:1: `job_timeout` works only in the block `up`";
-        assert_eq!(error.unwrap_err().to_string(), expected);
-        assert_eq!(
-            value("up {\n  job_timeout = 5\n}\n", &["up"], "job_timeout"),
-            ["5"]
-        );
+    fn a_key_with_another_meaning_reaches_a_command_only_from_its_block() {
+        for (blocks, arguments, key, id) in [
+            ("job run", "a.hcl", "timeout", "timeout"),
+            ("plan", "--run", "timeout", "timeout"),
+            ("plan", "--run", "boot_image", "boot_image"),
+            ("lint", "a", "job", "job"),
+            ("run", "a", "cluster", "on"),
+            ("soak", "--for=1m", "cluster", "on"),
+            ("conformance", "--list", "cluster", "on"),
+        ] {
+            let line = Vec::from_iter(blocks.split(' ').chain([arguments]));
+            let set = format!("{key} = \"7\"\n");
+            assert_eq!(value(&set, &line, id), value("", &line, id), "{line:?}");
+            let nest = |inner, block| format!("{block} {{\n{inner}}}\n");
+            let in_block = blocks.rsplit(' ').fold(set, nest);
+            assert_eq!(value(&in_block, &line, id), ["7"], "{line:?}");
+
+            let top = with_defaults(Cli::command(), &[], &[]);
+            let command = blocks
+                .split(' ')
+                .fold(&top, |command, name| command.find_subcommand(name).unwrap());
+            let option = command.get_arguments().find(|arg| arg.get_id() == id);
+            assert_eq!(option.unwrap().get_env(), None, "{line:?}");
+        }
     }
 
     #[test]
-    fn a_misspelt_variable_gives_a_warning() {
-        let names = [
-            "REHEARSE_ENGINE",
-            "REHEARSE_ENGIN",
-            "REHEARSE_NOMAD_BINRY",
-            "REHEARSE_CLUSTER",
-            "REHEARSE_TIME_SCALE",
-            "REHEARSE_OF_ANOTHER_TOOL_ALTOGETHER",
-            "HOME",
-        ];
-        let warnings = misspelt(&Cli::command(), names.into_iter().map(str::to_owned));
-        assert_eq!(
-            warnings,
-            [
-                "ignoring the unknown variable REHEARSE_ENGIN (did you mean REHEARSE_ENGINE?)",
-                "ignoring the unknown variable REHEARSE_NOMAD_BINRY (did you mean REHEARSE_NOMAD_BINARY?)",
-            ]
-        );
+    fn a_key_that_would_set_nothing_is_an_error_that_says_what_to_write() {
+        for (text, advice) in [
+            ("keep_failed = true", "use `keep`"),
+            ("soak { keep_failed = true }", "use `keep`"),
+            ("details = true", "use `verbose`"),
+            ("notes = true", "use `verbose`"),
+            ("all = true", "use `verbose`"),
+            ("job_within = 5", "use `job_timeout`"),
+            ("within = 5", "`job { run { timeout = ... } }`"),
+            ("limit = 5", "`plan { timeout = ... }`"),
+            ("on = \"a\"", "`run { cluster = ... }`"),
+            ("soak { on = \"a\" }", "use `cluster`"),
+            ("plan { base_image = \"a\" }", "use `boot_image`"),
+            ("lint { jobs = [\"a\"] }", "use `job`"),
+            ("jobs = [\"a\"]", "`lint { job = ... }`"),
+            ("jobs = \"a\"", "`lint { job = ... }`"),
+            ("fail_on = \"worse\"", "`job { fail_on = ... }`"),
+            ("region = [\"a\", \"b\"]", "Put it in the blocks"),
+        ] {
+            let read = settings::read(FILE, text, &Cli::command(), &refused);
+            let error = read.expect_err(text).to_string();
+            assert!(error.contains(advice), "{text}: {error}");
+        }
     }
 
     #[test]
@@ -534,6 +489,7 @@ pub(crate) mod tests {
         }
         assert_eq!(of("job run"), Some("other"));
         assert_eq!(of("ls"), None);
+        assert_eq!(of("run"), None);
         let shown = settings.shown(&|name| (name == "REHEARSE_CLUSTER").then(|| "env".to_owned()));
         let of_env = shown
             .iter()
@@ -545,45 +501,5 @@ pub(crate) mod tests {
                 .filter(|setting| setting.key == CLUSTER)
                 .count()
         );
-    }
-
-    #[test]
-    fn the_file_cannot_make_a_run_use_an_existing_cluster() {
-        for line in [&["run"][..], &["soak", "--for", "1m"], &["conformance"]] {
-            let set = value("cluster = \"mine\"\n", line, "on");
-            assert!(set.is_empty(), "{line:?}: {set:?}");
-            let cli = Cli::command();
-            let command = cli.find_subcommand(line[0]).unwrap();
-            let variables: Vec<_> = command.get_arguments().filter_map(variable).collect();
-            assert!(!variables.contains(&"REHEARSE_CLUSTER".to_owned()));
-            for option in ["--on", "--cluster"] {
-                let typed = [line, &[option, "mine"]].concat();
-                assert_eq!(value("", &typed, "on"), ["mine"]);
-            }
-        }
-    }
-
-    #[test]
-    fn variables_of_options_do_not_collide_with_other_variables() {
-        fn variables(command: &Command, found: &mut Vec<String>) {
-            found.extend(command.get_arguments().filter_map(variable));
-            command
-                .get_subcommands()
-                .for_each(|sub| variables(sub, found));
-        }
-        let mut found = Vec::new();
-        variables(&Cli::command(), &mut found);
-        assert!(found.contains(&"REHEARSE_NOMAD_VERSION".to_owned()));
-        for own in [
-            NAMED,
-            "REHEARSE_AGENT",
-            "REHEARSE_PLANT",
-            "REHEARSE_REQUIRE",
-            // Confirmations must be typed: they change live clusters, or end all containers.
-            "REHEARSE_YES",
-            "REHEARSE_RESTART_ENGINE_WITH",
-        ] {
-            assert!(!found.iter().any(|name| name == own), "{own}");
-        }
     }
 }

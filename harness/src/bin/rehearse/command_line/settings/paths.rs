@@ -19,7 +19,7 @@ enum Form {
 #[rustfmt::skip]
 fn form(key: &str) -> Option<Form> {
     match key {
-        "against" | "agent_config" | "attach" | "file" | "from" | "job_var_file" | "jobs" | "license" | "like"
+        "against" | "agent_config" | "attach" | "file" | "from" | "job_var_file" | "license" | "like"
         | "new_version" | "release_key" | "shrink" | "snapshot" | "ssh_config" | "var_file" | "with" | "with_var_file" => Some(Form::Path),
         "job" => Some(Form::Pattern),
         "acl_policy" | "boot_image" | "client_files" | "download" => Some(Form::Named),
@@ -36,10 +36,7 @@ pub(super) fn resolve(entries: &mut [ProjectSetting], file: &Path, current: &Pat
             continue;
         };
         for value in &mut entry.values {
-            // For `run`, `jobs` is a number.
-            if (entry.key != "jobs" || value.parse::<f64>().is_err())
-                && let Some(resolved) = form.resolve(value, &directory)
-            {
+            if let Some(resolved) = form.resolve(value, &directory) {
                 *value = resolved;
             }
         }
@@ -86,7 +83,7 @@ impl Form {
 #[cfg(test)]
 mod tests {
     use clap::CommandFactory as _;
-    use nomad_harness::settings::{key_of, options_below};
+    use nomad_harness::settings::options_below;
 
     use super::*;
     use crate::command_line::effect::is_in;
@@ -95,8 +92,7 @@ mod tests {
     fn every_setting_that_names_an_input_is_resolved() {
         const OUTPUTS: &str = "dir folder html report tfvars";
         const NOT_ON_THIS_MACHINE: &str = "nomad_var program vault_secret";
-        for (_, arg) in options_below(&crate::Cli::command(), &[]) {
-            let key = key_of(arg).unwrap();
+        for (_, key, arg) in options_below(&crate::Cli::command(), &[]) {
             let names = format!("{:?}", arg.get_value_names());
             let is_path = arg.get_value_parser().type_id() == std::any::TypeId::of::<PathBuf>()
                 || ["FILE", "DIR", "PATH"]

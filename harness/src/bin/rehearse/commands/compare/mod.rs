@@ -40,7 +40,7 @@ pub struct CompareArgs {
     slack: Option<std::time::Duration>,
     /// Also list what is accepted or was not compared. This adds the times that follow from the agents'
     /// timers, and the block for `rehearse.hcl` that would accept the differences.
-    #[arg(long, short, alias = "details")]
+    #[arg(long, short)]
     verbose: bool,
     /// Also write the comparison as an HTML page.
     #[arg(long, value_name = "FILE")]

@@ -42,7 +42,7 @@ pub struct JobRunArgs {
     #[command(flatten)]
     variables: crate::options::job_variables::JobVariableArgs,
     /// How long to wait, e.g. `90s` or `5m`.
-    #[arg(long, alias = "within", value_name = "TIME", default_value = "120s", value_parser = duration_or_seconds)]
+    #[arg(long, value_name = "TIME", default_value = "120s", value_parser = duration_or_seconds)]
     timeout: Duration,
     #[command(flatten)]
     production: crate::options::job_variables::JobInputArgs,

@@ -28,13 +28,13 @@ pub struct LintArgs {
     source: SourceArgs,
     /// Also check these job files, or those in this directory. May be repeated. Job files in DIR and
     /// below (`*.nomad.hcl`, `*.nomad`, and jobs in `*.json`) are always checked.
-    #[arg(long, alias = "jobs", value_name = "PATH")]
+    #[arg(long, value_name = "PATH")]
     job: Vec<PathBuf>,
     /// Print SARIF 2.1.0, which GitHub and others show beside the code.
     #[arg(long, conflicts_with = "rules")]
     sarif: bool,
     /// List every place of each advice, and the values that are unknown and could not be checked.
-    #[arg(long, short, alias = "notes")]
+    #[arg(long, short)]
     verbose: bool,
     /// Also run `terraform validate` or `tofu validate`, which knows all arguments. Needs `terraform init`.
     #[arg(long, conflicts_with = "rules")]

@@ -30,7 +30,7 @@ pub struct PlanArgs {
     #[command(flatten)]
     source: SourceArgs,
     /// Also list each attribute that AWS chooses.
-    #[arg(long, short, alias = "all")]
+    #[arg(long, short)]
     verbose: bool,
     /// Print only the user data of this machine, named by name or address.
     #[arg(long, value_name = "MACHINE")]
@@ -46,10 +46,10 @@ pub struct PlanArgs {
     run: bool,
     /// Image in which the user data runs [default: one made from this machine's shell and common
     /// programs].
-    #[arg(long, alias = "base-image", requires = "run", value_name = "REFERENCE")]
+    #[arg(long, requires = "run", value_name = "REFERENCE")]
     boot_image: Option<String>,
     /// Timeout for each script, e.g. `30s`.
-    #[arg(long, alias = "limit", requires = "run", default_value = "90s", value_name = "TIME", value_parser = duration_or_seconds)]
+    #[arg(long, requires = "run", default_value = "90s", value_name = "TIME", value_parser = duration_or_seconds)]
     timeout: Duration,
     /// Run the user data only once, as cloud-init does. Otherwise it runs twice, and must succeed both
     /// times.

@@ -61,10 +61,10 @@ pub struct SoakArgs {
     #[arg(long, value_name = "RESULT")]
     shrink: Option<PathBuf>,
     /// Run on this cluster, and keep it [default: a new cluster, removed afterwards].
-    #[arg(long = "cluster", alias = "on", value_name = "NAME")]
+    #[arg(long = "cluster", value_name = "NAME")]
     on: Option<String>,
     /// Keep the cluster if the soak does not pass.
-    #[arg(long = "keep", alias = "keep-failed")]
+    #[arg(long = "keep")]
     keep_failed: bool,
     /// Directory for the report.
     #[arg(long, value_name = "DIR", default_value = "target/rehearsals")]

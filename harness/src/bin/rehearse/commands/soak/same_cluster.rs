@@ -306,7 +306,11 @@ mod tests {
                 "servers 5, engine simulator",
                 "`/no/such/nomad`, which does not exist",
             ),
-            ("--on demo", "nomad-version 1.11.3", "add `--cluster demo`"),
+            (
+                "--cluster demo",
+                "nomad-version 1.11.3",
+                "add `--cluster demo`",
+            ),
             ("--unknown", "engine simulator", "cannot be used here"),
             (
                 r#"--set a.token="${SECRET_A_TOKEN:?}" --set b.token="${SECRET_B_TOKEN:?}""#,

@@ -154,11 +154,15 @@ fn save_small(trials: &Trials<'_>, kept: &[usize]) -> Result<ExitCode, Failure> 
     let small = small_file(&trials.source.file.display().to_string(), trials.reports);
     let text = named_after(&small, &steps.script_with(kept));
     write_whole(&small, &text).map_err(Failure::environment)?;
-    let command = repeat_command(
-        &small.display().to_string(),
-        trials.source.seed,
-        &context.repeat_options,
+    // An option may have been for a step that is gone.
+    let shrunk = scenario::read(
+        "small",
+        &text,
+        trials.source.file.parent(),
+        &BTreeMap::new(),
     );
+    let options = repeat::options(&context.invocation.with_scenarios(shrunk.iter()));
+    let command = repeat_command(&small.display().to_string(), trials.source.seed, &options);
     let (left, all) = (kept.len(), steps.count());
     match context.format {
         OutputFormat::Json => output::json(&serde_json::json!({
