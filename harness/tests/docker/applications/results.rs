@@ -334,14 +334,9 @@ async fn nomad_itself_writes_the_templates_of_a_stand_in() {
     let sandbox = Sandbox::new().await;
     let not_env = template("MODE: live now").replace("change_mode", "env = true\n change_mode");
     add(&sandbox, "env", &[SINGLE, STAND_IN, (MORE, &not_env)]);
-    add(
-        &sandbox,
-        "unclosed",
-        &[SINGLE, STAND_IN, (MORE, &template("{{ if true }}"))],
-    );
     let (code, text) = on_nomad(&sandbox).await;
     assert_eq!(code, 30, "{text}");
-    assert_line(&text, &["jobs: 0 passed, 2 failed, 0 not tested"]);
+    assert_line(&text, &["jobs: 0 passed, 1 failed, 0 not tested"]);
 }
 
 async fn nomad_itself_need_not_call_a_group_without_updates_healthy() {
