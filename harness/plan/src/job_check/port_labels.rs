@@ -66,10 +66,10 @@ fn check_published(
     let Some(config) = task.block("config").filter(|_| is_container) else {
         return;
     };
-    // The driver ignores `ports` if the group has none, or if the container joins the network of another one.
+    // The driver ignores `ports` if the container joins the network of its group, or of another container.
     let mode = config.text("network_mode");
     let may_join = mode.is_none_or(|mode| mode.contains([':', '$']));
-    let reads_ports = is_host && !known.is_empty() && !may_join;
+    let reads_ports = is_host && !may_join;
     for label in config.texts("ports").unwrap_or_default() {
         if known.contains(label.as_str()) || label.contains("${") || is_added(&label) {
             continue;

@@ -713,6 +713,9 @@ fn a_task_that_cannot_start_is_an_error_unless_its_nomad_is_unknown() {
     };
     for text in [
         PLAIN.replace("command =", "workdir = \"a\"\ncommand ="),
+        PLAIN
+            .replace("raw_exec", "docker")
+            .replace("command =", "ports = [\"http\"]\nimage ="),
         template("data = \"{{ if true }}\""),
         template("data = \"{{ default 1 }}\""),
     ] {

@@ -781,8 +781,9 @@ fn extreme_numbers_in_job_files_are_handled() {
 #[test]
 fn the_limit_of_the_count_applies_to_all_groups_together() {
     let warnings = |other: u32| {
-        let group =
-            format!("group \"h\" {{\ncount = {other}\ntask \"t\" {{\ndriver = \"exec\"\nconfig {{ command = \"a\" }}\n}}\n}}");
+        let group = format!(
+            "group \"h\" {{\ncount = {other}\ntask \"t\" {{\ndriver = \"exec\"\nconfig {{ command = \"a\" }}\n}}\n}}"
+        );
         let found = checked(&with("job", &group), None);
         assert!(!found.is_refused(), "{:#?}", found.findings);
         let findings = found.findings.into_iter();
