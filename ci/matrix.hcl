@@ -1,4 +1,4 @@
-# The cells that our CI runs. docs/in-ci.md explains the keys.
+# The cells that our CI runs: `rehearse matrix --file ci/matrix.hcl`. docs/in-ci.md explains the keys.
 
 # The runner for each architecture. GitHub has none for s390x, so that is emulated.
 runners = {

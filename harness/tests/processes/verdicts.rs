@@ -325,8 +325,10 @@ async fn a_skip_counts_if_the_scenario_was_named_and_that_is_not_accepted() {
             .contains(r#"errors="1" skipped="0""#)
     );
 
+    // A typed entry does not replace those of the file.
+    std::fs::write(trial.path("rehearse.hcl"), r#"accept = ["large:skipped"]"#).unwrap();
     let (code, text) = trial
-        .command("run small large --accept=large:skipped", &[trial.cluster()])
+        .command("run small large --accept=small:skipped", &[trial.cluster()])
         .await;
     assert_eq!(code, 0, "{text}");
     assert!(

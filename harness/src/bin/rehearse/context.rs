@@ -1,5 +1,6 @@
 //! What every command gets: the environment, the settings, and ways to find and open a cluster.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use nomad_harness::failure::Failure;
@@ -70,15 +71,14 @@ impl Context {
 
     /// Returns what the user has accepted, and what they demand.
     pub fn criteria(&self) -> Criteria {
-        let entries = self.invocation.matches.try_get_many("accept");
+        // Whoever adds the entry that a message prints keeps those of the file. The parser has checked them all.
+        let of_file = self.settings.values(&self.invocation.name, "accept");
+        let given = self.invocation.values("accept");
+        let texts = given.iter().filter_map(|text| text.to_str());
+        let texts = texts.chain(of_file.iter().map(String::as_str));
+        let entries = texts.filter_map(|text| text.parse().ok());
         Criteria {
-            accepted: entries
-                .ok()
-                .flatten()
-                .into_iter()
-                .flatten()
-                .cloned()
-                .collect(),
+            accepted: Vec::from_iter(BTreeSet::from_iter(entries)),
             is_strict: self.invocation.has("strict"),
             requires_requests: self.invocation.has("require-requests"),
         }
@@ -216,7 +216,7 @@ impl Context {
     ) -> Result<ClusterSource, Failure> {
         if let Some(name) = on {
             let cluster = self.open_complete(&name).await?;
-            args.check_against(&cluster, &self.invocation).await?;
+            args.check_network_of(&cluster, &self.invocation).await?;
             // Two runs at the same time would blame the cluster for each other's faults.
             let lock = self.root().lock(&name)?;
             leftovers::undo(&cluster, UndoScope::All, &[]).await?;
