@@ -22,12 +22,8 @@ scenario "all-clients-restart" {
   submit {
     job = builtin.whoami
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-  # machines.
   expect "deployment" {
-    job    = "whoami"
-    within = "90s"
+    job = "whoami"
   }
 
   restart {
@@ -38,13 +34,10 @@ scenario "all-clients-restart" {
   hold {
     lasting = "30s"
   }
-  expect "nodes" {
-    within = "60s"
-  }
+  expect "nodes" {}
   expect "same_allocations" {
     job      = "whoami"
     running  = 3
     restarts = true
-    within   = "60s"
   }
 }

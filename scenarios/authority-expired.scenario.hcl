@@ -17,12 +17,8 @@ scenario "authority-expired" {
   submit {
     job = builtin.whoami
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-  # machines.
   expect "deployment" {
-    job    = "whoami"
-    within = "90s"
+    job = "whoami"
   }
 
   start "load" {
@@ -41,17 +37,12 @@ scenario "authority-expired" {
 
   # The servers find each other again and elect a leader.
   expect "leader" {
-    within      = "60s"
     measured_as = "leader_again_ms"
   }
-  expect "voters" {
-    within = "90s"
-  }
+  expect "voters" {}
 
   # Clients repeat a failed heartbeat after 1 to 30 s.
-  expect "nodes" {
-    within = "90s"
-  }
+  expect "nodes" {}
   expect "same_allocations" {
     job        = "whoami"
     running    = 3

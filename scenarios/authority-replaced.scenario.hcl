@@ -18,12 +18,8 @@ scenario "authority-replaced" {
   submit {
     job = builtin.whoami
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-  # machines.
   expect "deployment" {
-    job    = "whoami"
-    within = "90s"
+    job = "whoami"
   }
 
   start "load" {
@@ -36,18 +32,12 @@ scenario "authority-replaced" {
 
   # After a reload, a server closes its connections, and if followers do not hear from the leader for 1 to 2
   # s, they elect another one.
-  expect "leader" {
-    within = "30s"
-  }
-  expect "voters" {
-    within = "90s"
-  }
+  expect "leader" {}
+  expect "voters" {}
 
   # Long enough for Nomad to notice a node whose certificate is refused: a heartbeat every 10 to 20 s, and 10 s
   # of grace.
-  expect "nodes" {
-    within = "60s"
-  }
+  expect "nodes" {}
   expect "nodes" {
     throughout = "35s"
   }

@@ -20,7 +20,6 @@ scenario "autopilot-cleanup" {
   # members). Autopilot checks every 10 s.
   expect "voters" {
     healthy     = 2
-    within      = "2m"
     measured_as = "removed_ms"
   }
   expect "leader" {
@@ -33,7 +32,6 @@ scenario "autopilot-cleanup" {
   # check (every 10 s).
   expect "voters" {
     healthy     = 3
-    within      = "90s"
     measured_as = "voter_again_ms"
   }
   call {

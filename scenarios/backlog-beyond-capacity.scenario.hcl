@@ -39,9 +39,7 @@ scenario "backlog-beyond-capacity" {
     within = "60s"
   }
   heal "little-memory" {}
-  expect "voters" {
-    within = "90s"
-  }
+  expect "voters" {}
 
   inject "kill" {
     on = leader
@@ -57,7 +55,6 @@ scenario "backlog-beyond-capacity" {
   expect "completed" {
     job         = "parameterized"
     allocations = var.children
-    within      = "5m"
     measured_as = "all_done_ms"
   }
 }

@@ -14,7 +14,6 @@ scenario "batch-periodic-dispatch" {
   expect "completed" {
     job         = "batch"
     allocations = 3
-    within      = "60s"
     measured_as = "batch_ms"
   }
   call {
@@ -39,7 +38,6 @@ scenario "batch-periodic-dispatch" {
   expect "completed" {
     job         = "parameterized"
     allocations = 6
-    within      = "60s"
     measured_as = "dispatched_ms"
   }
 
@@ -53,7 +51,6 @@ scenario "batch-periodic-dispatch" {
   expect "completed" {
     job         = "yearly"
     allocations = 1
-    within      = "60s"
     measured_as = "launched_ms"
   }
 
@@ -73,8 +70,7 @@ scenario "batch-periodic-dispatch" {
     deadline = "30s"
   }
   expect "drained" {
-    nodes  = 1
-    within = "30s"
+    nodes = 1
   }
   expect "completed" {
     job         = "batch"
@@ -82,7 +78,5 @@ scenario "batch-periodic-dispatch" {
     throughout  = "3s"
   }
   heal "drain" {}
-  expect "nodes" {
-    within = "15s"
-  }
+  expect "nodes" {}
 }

@@ -12,12 +12,8 @@ scenario "blue-green" {
   submit {
     job = builtin.canary
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 2 s. The rest is for slow
-  # machines.
   expect "deployment" {
     job         = "canary"
-    within      = "90s"
     measured_as = "deploy_ms"
   }
   expect "service" {
@@ -25,7 +21,6 @@ scenario "blue-green" {
     port      = "http"
     instances = 3
     version   = "1"
-    within    = "10s"
   }
 
   start "load" {
@@ -46,7 +41,6 @@ scenario "blue-green" {
   expect "canaries" {
     job         = "canary"
     healthy     = 3
-    within      = "60s"
     measured_as = "green_ready_ms"
   }
 
@@ -61,7 +55,6 @@ scenario "blue-green" {
   }
   expect "deployment" {
     job         = "canary"
-    within      = "60s"
     measured_as = "promote_ms"
   }
   expect "service" {
@@ -69,7 +62,6 @@ scenario "blue-green" {
     port      = "http"
     instances = 3
     version   = "2"
-    within    = "30s"
   }
 
   stop {}

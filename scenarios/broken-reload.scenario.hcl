@@ -13,12 +13,8 @@ scenario "broken-reload" {
   submit {
     job = builtin.whoami
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-  # machines.
   expect "deployment" {
-    job    = "whoami"
-    within = "90s"
+    job = "whoami"
   }
 
   inject "broken-reload" {
@@ -33,9 +29,7 @@ scenario "broken-reload" {
   heal "broken-reload" {}
 
   # Autopilot waits for `server_stabilization_time` (10 s), and checks every 2 s.
-  expect "voters" {
-    within = "90s"
-  }
+  expect "voters" {}
   for_each {
     agents = all(server)
 
@@ -53,13 +47,10 @@ scenario "broken-reload" {
   heal "broken-reload" {}
 
   # A client registers again at once. If the first attempt fails, it tries again after 15 to 30 s.
-  expect "nodes" {
-    within = "60s"
-  }
+  expect "nodes" {}
   expect "allocations" {
     job     = "whoami"
     running = 3
-    within  = "60s"
   }
   for_each {
     agents = all(client)

@@ -12,19 +12,14 @@ scenario "canary-fails-auto-revert" {
   submit {
     job = builtin.canary
   }
-
-  # The first version has no canaries. The job's `update` block starts one instance at a time, each healthy
-  # after 2 s. The rest is for slow machines.
   expect "deployment" {
-    job    = "canary"
-    within = "90s"
+    job = "canary"
   }
   expect "service" {
     job       = "canary"
     port      = "http"
     instances = 3
     version   = "1"
-    within    = "10s"
   }
 
   start "load" {
@@ -50,15 +45,13 @@ scenario "canary-fails-auto-revert" {
     measured_as = "reverted_ms"
   }
   expect "deployment" {
-    job    = "canary"
-    within = "60s"
+    job = "canary"
   }
   expect "service" {
     job       = "canary"
     port      = "http"
     instances = 3
     version   = "1"
-    within    = "15s"
   }
 
   stop {}

@@ -12,19 +12,14 @@ scenario "canary-promote" {
   submit {
     job = builtin.canary
   }
-
-  # The first version has no canaries. The job's `update` block starts one instance at a time, each healthy
-  # after 2 s. The rest is for slow machines.
   expect "deployment" {
-    job    = "canary"
-    within = "90s"
+    job = "canary"
   }
   expect "service" {
     job       = "canary"
     port      = "http"
     instances = 3
     version   = "1"
-    within    = "10s"
   }
 
   start "load" {
@@ -45,7 +40,6 @@ scenario "canary-promote" {
   expect "canaries" {
     job         = "canary"
     healthy     = 1
-    within      = "30s"
     measured_as = "canary_ms"
   }
 
@@ -61,7 +55,6 @@ scenario "canary-promote" {
   }
   expect "deployment" {
     job         = "canary"
-    within      = "90s"
     measured_as = "promotion_ms"
   }
   expect "service" {
@@ -69,7 +62,6 @@ scenario "canary-promote" {
     port      = "http"
     instances = 3
     version   = "2"
-    within    = "10s"
   }
   hold {
     lasting = "1s"

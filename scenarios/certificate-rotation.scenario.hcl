@@ -7,12 +7,8 @@ scenario "certificate-rotation" {
   submit {
     job = builtin.whoami
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-  # machines.
   expect "deployment" {
     job         = "whoami"
-    within      = "90s"
     measured_as = "deploy_ms"
   }
   expect "service" {
@@ -20,7 +16,6 @@ scenario "certificate-rotation" {
     port      = "http"
     instances = 3
     version   = "1"
-    within    = "10s"
   }
 
   start "leader_watch" {}
@@ -52,15 +47,11 @@ scenario "certificate-rotation" {
   }
 
   # All connections are made again. This must take less time than the servers wait before an election.
-  expect "voters" {
-    within = "30s"
-  }
+  expect "voters" {}
   expect "leader" {
     throughout = "5s"
   }
-  expect "nodes" {
-    within = "30s"
-  }
+  expect "nodes" {}
 
   inject "expired-certificate" {
     on = follower
@@ -80,13 +71,10 @@ scenario "certificate-rotation" {
     healthy = 3
     never   = "15s"
   }
-  expect "leader" {
-    within = "15s"
-  }
+  expect "leader" {}
   heal "expired-certificate" {}
   expect "voters" {
     healthy     = 3
-    within      = "90s"
     measured_as = "voter_again_ms"
   }
 

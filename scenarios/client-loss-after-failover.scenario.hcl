@@ -8,8 +8,7 @@ scenario "client-loss-after-failover" {
     job = builtin.whoami
   }
   expect "deployment" {
-    job    = "whoami"
-    within = "90s"
+    job = "whoami"
   }
 
   inject "kill" {
@@ -35,15 +34,10 @@ scenario "client-loss-after-failover" {
   expect "allocations" {
     job         = "whoami"
     running     = 3
-    within      = "30s"
     measured_as = "replaced_ms"
   }
 
   heal "kill" {}
-  expect "voters" {
-    within = "90s"
-  }
-  expect "nodes" {
-    within = "60s"
-  }
+  expect "voters" {}
+  expect "nodes" {}
 }

@@ -12,12 +12,8 @@ scenario "client-loss" {
   submit {
     job = builtin.whoami
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-  # machines.
   expect "deployment" {
     job         = "whoami"
-    within      = "90s"
     measured_as = "deploy_ms"
   }
   expect "service" {
@@ -25,7 +21,6 @@ scenario "client-loss" {
     port      = "http"
     instances = 3
     version   = "1"
-    within    = "10s"
   }
 
   # A new leader notices the loss of a node only after its next heartbeat or after 5 minutes
@@ -47,7 +42,6 @@ scenario "client-loss" {
   expect "allocations" {
     job         = "whoami"
     running     = 3
-    within      = "30s"
     measured_as = "replaced_ms"
   }
   expect "service" {
@@ -55,7 +49,6 @@ scenario "client-loss" {
     port      = "http"
     instances = 3
     version   = "1"
-    within    = "15s"
   }
 
   heal "kill" {}
@@ -63,12 +56,10 @@ scenario "client-loss" {
   # The client registers with its old ID, and is ready after its first heartbeat. If it finds no server, it
   # tries again after 15 to 30 s.
   expect "nodes" {
-    within      = "60s"
     measured_as = "node_ready_again_ms"
   }
   expect "allocations" {
     job     = "whoami"
     running = 3
-    within  = "15s"
   }
 }

@@ -20,8 +20,7 @@ scenario "client-reboots-offline" {
     job = builtin.edge
   }
   expect "deployment" {
-    job    = "edge"
-    within = "90s"
+    job = "edge"
   }
 
   inject "detach" {
@@ -42,7 +41,6 @@ scenario "client-reboots-offline" {
   expect "log" {
     on       = "client-1"
     contains = "waiting to contact server before restarting"
-    within   = "60s"
   }
   expect "client_tasks" {
     job        = "edge"
@@ -59,7 +57,6 @@ scenario "client-reboots-offline" {
     on          = "client-1"
     running     = 1
     starts      = 2
-    within      = "120s"
     measured_as = "task_back_ms"
   }
 }

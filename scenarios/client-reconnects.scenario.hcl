@@ -12,12 +12,8 @@ scenario "client-reconnects" {
   submit {
     job = builtin.whoami
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-  # machines.
   expect "deployment" {
     job         = "whoami"
-    within      = "90s"
     measured_as = "deploy_ms"
   }
   expect "service" {
@@ -25,7 +21,6 @@ scenario "client-reconnects" {
     port      = "http"
     instances = 3
     version   = "1"
-    within    = "10s"
   }
 
   # A new leader notices the loss of a node only after its next heartbeat or after 5 minutes
@@ -46,7 +41,6 @@ scenario "client-reconnects" {
     job         = "whoami"
     running     = 3
     nodes       = 2
-    within      = "30s"
     measured_as = "replaced_ms"
   }
 
@@ -54,7 +48,6 @@ scenario "client-reconnects" {
 
   # A client repeats a failed heartbeat after 1 to 30 s.
   expect "nodes" {
-    within      = "90s"
     measured_as = "node_ready_again_ms"
   }
 
@@ -64,7 +57,6 @@ scenario "client-reconnects" {
     port      = "http"
     instances = 3
     version   = "1"
-    within    = "30s"
   }
   expect "allocations" {
     job        = "whoami"

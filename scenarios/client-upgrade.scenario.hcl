@@ -17,26 +17,19 @@ scenario "client-upgrade" {
   submit {
     job = builtin.whoami
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-  # machines.
   expect "deployment" {
-    job    = "whoami"
-    within = "90s"
+    job = "whoami"
   }
 
   # Nomad does not support clients that are newer than their servers.
   upgrade {
     on = all(server)
   }
-  expect "leader" {
-    within = "60s"
-  }
+  expect "leader" {}
   expect "service" {
     job       = "whoami"
     port      = "http"
     instances = 3
-    within    = "30s"
   }
   start "load" {
     job  = "whoami"
@@ -53,9 +46,7 @@ scenario "client-upgrade" {
     }
   }
 
-  expect "nodes" {
-    within = "60s"
-  }
+  expect "nodes" {}
 
   # Long enough for Nomad to notice a missing node: a heartbeat every 10 to 20 s, and 10 s of grace.
   expect "same_allocations" {

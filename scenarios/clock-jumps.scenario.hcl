@@ -20,12 +20,8 @@ scenario "clock-jumps" {
   submit {
     job = builtin.whoami-disconnect
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-  # machines.
   expect "deployment" {
-    job    = "whoami"
-    within = "90s"
+    job = "whoami"
   }
 
   inject "clock" {
@@ -40,13 +36,11 @@ scenario "clock-jumps" {
 
   # A client repeats a refused heartbeat after 1 to 30 s.
   expect "nodes" {
-    within      = "90s"
     measured_as = "nodes_again_ms"
   }
   expect "same_allocations" {
     job     = "whoami"
     running = 3
-    within  = "60s"
   }
   expect "same_allocations" {
     job        = "whoami"

@@ -30,7 +30,6 @@ scenario "cluster-upgrade" {
   }
   expect "versions" {
     different = 1
-    within    = "60s"
   }
 
   after_upgrade {}

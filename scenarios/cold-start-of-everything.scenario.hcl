@@ -17,12 +17,8 @@ scenario "cold-start-of-everything" {
   submit {
     job = builtin.whoami
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-  # machines.
   expect "deployment" {
-    job    = "whoami"
-    within = "90s"
+    job = "whoami"
   }
 
   submit {
@@ -31,7 +27,6 @@ scenario "cold-start-of-everything" {
   expect "allocations" {
     job     = "everywhere"
     running = 3
-    within  = "30s"
   }
 
   inject "kill" {
@@ -42,27 +37,20 @@ scenario "cold-start-of-everything" {
   }
   heal "kill" {}
   expect "leader" {
-    within      = "60s"
     measured_as = "leader_again_ms"
   }
-  expect "voters" {
-    within = "90s"
-  }
+  expect "voters" {}
 
   # If its first attempt fails, a client tries to reach the servers again after 15 to 30 s.
-  expect "nodes" {
-    within = "90s"
-  }
+  expect "nodes" {}
   expect "service" {
     job         = "whoami"
     port        = "http"
     instances   = 3
-    within      = "90s"
     measured_as = "service_again_ms"
   }
   expect "allocations" {
     job     = "everywhere"
     running = 3
-    within  = "90s"
   }
 }

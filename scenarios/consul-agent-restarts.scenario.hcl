@@ -13,12 +13,10 @@ scenario "consul-agent-restarts" {
     job = builtin.whoami-consul
   }
   expect "deployment" {
-    job    = "whoami"
-    within = "90s"
+    job = "whoami"
   }
   expect "consul_services" {
-    job    = "whoami"
-    within = "30s"
+    job = "whoami"
   }
   start "load" {
     job      = "whoami"
@@ -38,7 +36,6 @@ scenario "consul-agent-restarts" {
   heal "stop" {}
   expect "consul_services" {
     job         = "whoami"
-    within      = "60s"
     measured_as = "services_back_ms"
   }
   expect "same_allocations" {

@@ -16,12 +16,10 @@ scenario "consul-leader-lost" {
     job = builtin.whoami-consul
   }
   expect "deployment" {
-    job    = "whoami"
-    within = "90s"
+    job = "whoami"
   }
   expect "consul_services" {
-    job    = "whoami"
-    within = "30s"
+    job = "whoami"
   }
   start "load" {
     job  = "whoami"
@@ -37,8 +35,7 @@ scenario "consul-leader-lost" {
     measured_as = "consul_election_ms"
   }
   expect "consul_services" {
-    job    = "whoami"
-    within = "30s"
+    job = "whoami"
   }
   expect "same_allocations" {
     job        = "whoami"
@@ -46,9 +43,7 @@ scenario "consul-leader-lost" {
     throughout = "5s"
   }
   heal "kill" {}
-  expect "consul_leader" {
-    within = "30s"
-  }
+  expect "consul_leader" {}
 
   stop {}
 }

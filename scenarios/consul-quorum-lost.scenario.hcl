@@ -13,12 +13,10 @@ scenario "consul-quorum-lost" {
     job = builtin.whoami-consul
   }
   expect "deployment" {
-    job    = "whoami"
-    within = "90s"
+    job = "whoami"
   }
   expect "consul_services" {
-    job    = "whoami"
-    within = "30s"
+    job = "whoami"
   }
   start "load" {
     job  = "whoami"
@@ -37,18 +35,14 @@ scenario "consul-quorum-lost" {
     never = "30s"
   }
   heal "kill" {}
-  expect "consul_leader" {
-    within = "60s"
-  }
+  expect "consul_leader" {}
   expect "deployment" {
-    job    = "whoami"
-    within = "90s"
+    job = "whoami"
   }
 
   # An agent compares its services with the catalog every one to two minutes.
   expect "consul_services" {
     job         = "whoami"
-    within      = "150s"
     measured_as = "catalog_ms"
   }
   expect "service" {
@@ -56,7 +50,6 @@ scenario "consul-quorum-lost" {
     port      = "http"
     instances = 3
     version   = "2"
-    within    = "10s"
   }
 
   stop {}

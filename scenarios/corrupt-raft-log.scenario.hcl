@@ -8,12 +8,8 @@ scenario "corrupt-raft-log" {
   submit {
     job = builtin.whoami
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-  # machines.
   expect "deployment" {
     job         = "whoami"
-    within      = "90s"
     measured_as = "deploy_ms"
   }
   expect "service" {
@@ -21,7 +17,6 @@ scenario "corrupt-raft-log" {
     port      = "http"
     instances = 3
     version   = "1"
-    within    = "10s"
   }
 
   start "leader_watch" {}
@@ -48,7 +43,6 @@ scenario "corrupt-raft-log" {
   # The leader notices the new server at the old address when it next checks all members (`ReconcileInterval`,
   # 60 s). Then autopilot waits for `server_stabilization_time` (10 s), and checks every 10 s.
   expect "voters" {
-    within      = "120s"
     measured_as = "voter_again_ms"
   }
 

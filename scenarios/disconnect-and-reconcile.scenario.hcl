@@ -34,12 +34,8 @@ scenario "disconnect-and-reconcile" {
   submit {
     job = builtin.whoami-disconnect
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-  # machines.
   expect "deployment" {
-    job    = "whoami"
-    within = "90s"
+    job = "whoami"
   }
 
   # A new leader notices the loss of a node only after its next heartbeat or after 5 minutes
@@ -60,18 +56,14 @@ scenario "disconnect-and-reconcile" {
     job     = "whoami"
     running = 3
     nodes   = 2
-    within  = "75s"
   }
   heal "detach" {}
 
   # A client repeats a failed heartbeat after 1 to 30 s.
-  expect "nodes" {
-    within = "90s"
-  }
+  expect "nodes" {}
   expect "same_allocations" {
     job         = "whoami"
     running     = 3
-    within      = "60s"
     measured_as = "reconciled_ms"
   }
   expect "same_allocations" {

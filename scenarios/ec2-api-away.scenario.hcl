@@ -17,12 +17,8 @@ scenario "ec2-api-away" {
   submit {
     job = builtin.whoami
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-  # machines.
   expect "deployment" {
-    job    = "whoami"
-    within = "90s"
+    job = "whoami"
   }
 
   # A new leader notices the loss of a node only after its next heartbeat or after 5 minutes
@@ -41,7 +37,6 @@ scenario "ec2-api-away" {
   expect "allocations" {
     job     = "whoami"
     running = 3
-    within  = "60s"
   }
   heal "ec2-away" {}
 
@@ -49,7 +44,6 @@ scenario "ec2-api-away" {
   # 30 s if the first attempt fails.
   expect "nodes" {
     ready       = 3
-    within      = "60s"
     measured_as = "found_ms"
   }
 }

@@ -11,12 +11,8 @@ scenario "engine-restart" {
   submit {
     job = builtin.whoami
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-  # machines.
   expect "deployment" {
     job         = "whoami"
-    within      = "90s"
     measured_as = "deploy_ms"
   }
   expect "service" {
@@ -24,7 +20,6 @@ scenario "engine-restart" {
     port      = "http"
     instances = 3
     version   = "1"
-    within    = "10s"
   }
 
   start "writer" {
@@ -41,16 +36,12 @@ scenario "engine-restart" {
 
   # The servers find each other again and elect a leader.
   expect "leader" {
-    within      = "60s"
     measured_as = "leader_again_ms"
   }
-  expect "voters" {
-    within = "90s"
-  }
+  expect "voters" {}
 
   # If its first attempt fails, a client tries to reach the servers again after 15 to 30 s.
   expect "nodes" {
-    within      = "90s"
     measured_as = "nodes_again_ms"
   }
 
@@ -60,7 +51,6 @@ scenario "engine-restart" {
     port        = "http"
     instances   = 3
     version     = "1"
-    within      = "90s"
     measured_as = "service_again_ms"
   }
 

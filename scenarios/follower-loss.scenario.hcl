@@ -6,12 +6,8 @@ scenario "follower-loss" {
   submit {
     job = builtin.whoami
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-  # machines.
   expect "deployment" {
     job         = "whoami"
-    within      = "90s"
     measured_as = "deploy_ms"
   }
   expect "service" {
@@ -19,7 +15,6 @@ scenario "follower-loss" {
     port      = "http"
     instances = 3
     version   = "1"
-    within    = "10s"
   }
 
   start "leader_watch" {}
@@ -45,7 +40,6 @@ scenario "follower-loss" {
 
   # Autopilot waits for `server_stabilization_time` (10 s), and checks every 2 s.
   expect "voters" {
-    within      = "60s"
     measured_as = "voter_again_ms"
   }
 

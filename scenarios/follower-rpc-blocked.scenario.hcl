@@ -17,12 +17,8 @@ scenario "follower-rpc-blocked" {
   submit {
     job = builtin.whoami
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-  # machines.
   expect "deployment" {
-    job    = "whoami"
-    within = "90s"
+    job = "whoami"
   }
 
   start "load" {
@@ -38,17 +34,11 @@ scenario "follower-rpc-blocked" {
     throughout = "20s"
   }
   heal "block-rpc" {}
-  expect "leader" {
-    within = "30s"
-  }
+  expect "leader" {}
 
   # Autopilot waits for `server_stabilization_time` (10 s), and checks every 2 s.
-  expect "voters" {
-    within = "90s"
-  }
-  expect "nodes" {
-    within = "60s"
-  }
+  expect "voters" {}
+  expect "nodes" {}
   expect "same_allocations" {
     job        = "whoami"
     running    = 3

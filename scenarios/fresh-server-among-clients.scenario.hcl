@@ -12,12 +12,8 @@ scenario "fresh-server-among-clients" {
   submit {
     job = builtin.whoami
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-  # machines.
   expect "deployment" {
-    job    = "whoami"
-    within = "90s"
+    job = "whoami"
   }
 
   # Data that a new server has to fetch first.
@@ -32,7 +28,6 @@ scenario "fresh-server-among-clients" {
   expect "completed" {
     job         = "parameterized"
     allocations = 50
-    within      = "2m"
   }
 
   start "load" {
@@ -49,7 +44,6 @@ scenario "fresh-server-among-clients" {
   # The leader notices the new server at the old address when it next checks all members (`ReconcileInterval`,
   # 60 s). Then autopilot waits for 10 s, and checks every 10 s.
   expect "voters" {
-    within      = "120s"
     measured_as = "voter_again_ms"
   }
   inject "wipe" {
@@ -60,12 +54,9 @@ scenario "fresh-server-among-clients" {
   }
   heal "wipe" {}
   expect "voters" {
-    within      = "120s"
     measured_as = "voter_again_ms"
   }
-  expect "nodes" {
-    within = "60s"
-  }
+  expect "nodes" {}
   expect "same_allocations" {
     job        = "whoami"
     running    = 3

@@ -24,12 +24,9 @@ scenario "gossip-key-rotation" {
   restart {
     on = follower
   }
-  expect "voters" {
-    within = "60s"
-  }
+  expect "voters" {}
   expect "members" {
-    alive  = 3
-    within = "30s"
+    alive = 3
   }
   expect "members" {
     alive      = 3

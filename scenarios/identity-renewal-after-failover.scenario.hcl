@@ -23,12 +23,8 @@ scenario "identity-renewal-after-failover" {
   submit {
     job = builtin.whoami
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-  # machines.
   expect "deployment" {
-    job    = "whoami"
-    within = "90s"
+    job = "whoami"
   }
 
   inject "kill" {
@@ -40,9 +36,7 @@ scenario "identity-renewal-after-failover" {
   heal "kill" {}
 
   # Autopilot waits for `server_stabilization_time` (10 s), and checks every 2 s.
-  expect "voters" {
-    within = "90s"
-  }
+  expect "voters" {}
 
   # After 17 of 24 hours, less than a third of the time is left. Each client sends a heartbeat within 20 s, and
   # gets a new identity.

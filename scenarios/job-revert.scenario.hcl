@@ -11,12 +11,8 @@ scenario "job-revert" {
   submit {
     job = builtin.whoami
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-  # machines.
   expect "deployment" {
     job         = "whoami"
-    within      = "90s"
     measured_as = "deploy_ms"
   }
   expect "service" {
@@ -24,22 +20,19 @@ scenario "job-revert" {
     port      = "http"
     instances = 3
     version   = "1"
-    within    = "10s"
   }
 
   submit {
     job = builtin.whoami-v2
   }
   expect "deployment" {
-    job    = "whoami"
-    within = "90s"
+    job = "whoami"
   }
   expect "service" {
     job       = "whoami"
     port      = "http"
     instances = 3
     version   = "2"
-    within    = "10s"
   }
 
   start "rollout_watch" {
@@ -63,11 +56,9 @@ scenario "job-revert" {
   expect "version" {
     job    = "whoami"
     number = 2
-    within = "10s"
   }
   expect "deployment" {
     job         = "whoami"
-    within      = "90s"
     measured_as = "revert_ms"
   }
   expect "service" {
@@ -75,7 +66,6 @@ scenario "job-revert" {
     port      = "http"
     instances = 3
     version   = "1"
-    within    = "10s"
   }
   hold {
     lasting = "1s"

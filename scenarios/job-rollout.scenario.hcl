@@ -12,12 +12,8 @@ scenario "job-rollout" {
   submit {
     job = builtin.whoami
   }
-
-  # The job's `update` block replaces one instance at a time, each healthy after `min_healthy_time` (1 s).
-  # That takes about 3 s. The rest is for slow, emulated machines.
   expect "deployment" {
     job         = "whoami"
-    within      = "90s"
     measured_as = "deploy_ms"
   }
   expect "service" {
@@ -25,7 +21,6 @@ scenario "job-rollout" {
     port      = "http"
     instances = 3
     version   = "1"
-    within    = "10s"
   }
 
   start "rollout_watch" {
@@ -45,7 +40,6 @@ scenario "job-rollout" {
   }
   expect "deployment" {
     job         = "whoami"
-    within      = "90s"
     measured_as = "rollout_ms"
   }
   expect "service" {
@@ -53,7 +47,6 @@ scenario "job-rollout" {
     port      = "http"
     instances = 3
     version   = "2"
-    within    = "10s"
   }
   hold {
     lasting = var.watch

@@ -9,12 +9,8 @@ scenario "leader-and-client-die-together" {
   submit {
     job = builtin.whoami
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-  # machines.
   expect "deployment" {
     job         = "whoami"
-    within      = "90s"
     measured_as = "deploy_ms"
   }
   expect "service" {
@@ -22,7 +18,6 @@ scenario "leader-and-client-die-together" {
     port      = "http"
     instances = 3
     version   = "1"
-    within    = "10s"
   }
 
   parallel {
@@ -52,16 +47,11 @@ scenario "leader-and-client-die-together" {
     job         = "whoami"
     running     = 3
     nodes       = 2
-    within      = "30s"
     measured_as = "replaced_ms"
   }
   heal "kill" {}
 
   # Autopilot waits for `server_stabilization_time` (10 s), and checks every 2 s.
-  expect "voters" {
-    within = "60s"
-  }
-  expect "nodes" {
-    within = "60s"
-  }
+  expect "voters" {}
+  expect "nodes" {}
 }

@@ -12,12 +12,8 @@ scenario "leader-failover" {
   submit {
     job = builtin.whoami
   }
-
-  # Three instances, one at a time, each healthy after 1 s: about 3 s. The rest is for slow, emulated
-  # machines.
   expect "deployment" {
     job         = "whoami"
-    within      = "90s"
     measured_as = "deploy_ms"
   }
   expect "service" {
@@ -25,7 +21,6 @@ scenario "leader-failover" {
     port      = "http"
     instances = 3
     version   = "1"
-    within    = "10s"
   }
 
   start "leader_watch" {}
@@ -58,7 +53,6 @@ scenario "leader-failover" {
   # Autopilot reports a returned server as healthy after `server_stabilization_time` (10 s), and checks every
   # 2 s.
   expect "voters" {
-    within      = "60s"
     measured_as = "voter_again_ms"
   }
 

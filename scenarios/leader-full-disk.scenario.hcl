@@ -8,12 +8,8 @@ scenario "leader-full-disk" {
   submit {
     job = builtin.whoami
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-  # machines.
   expect "deployment" {
     job         = "whoami"
-    within      = "90s"
     measured_as = "deploy_ms"
   }
   expect "service" {
@@ -21,7 +17,6 @@ scenario "leader-full-disk" {
     port      = "http"
     instances = 3
     version   = "1"
-    within    = "10s"
   }
 
   start "leader_watch" {}
@@ -56,7 +51,6 @@ scenario "leader-full-disk" {
   # Autopilot waits for `server_stabilization_time` (10 s), and checks every 10 s. Before that, the server has
   # to start if it has exited.
   expect "voters" {
-    within      = "60s"
     measured_as = "voter_again_ms"
   }
 

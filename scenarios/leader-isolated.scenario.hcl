@@ -7,12 +7,8 @@ scenario "leader-isolated" {
   submit {
     job = builtin.whoami
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-  # machines.
   expect "deployment" {
     job         = "whoami"
-    within      = "90s"
     measured_as = "deploy_ms"
   }
   expect "service" {
@@ -20,7 +16,6 @@ scenario "leader-isolated" {
     port      = "http"
     instances = 3
     version   = "1"
-    within    = "10s"
   }
 
   start "leader_watch" {}
@@ -59,14 +54,12 @@ scenario "leader-isolated" {
   }
   heal "isolate" {}
   expect "leader" {
-    within      = "30s"
     measured_as = "one_leader_again_ms"
   }
 
   # The isolated server may have raised its term with elections of its own, which causes one more election.
   # Then autopilot waits for 10 s, and checks every 2 s.
   expect "voters" {
-    within      = "90s"
     measured_as = "voter_again_ms"
   }
 

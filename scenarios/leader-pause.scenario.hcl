@@ -7,12 +7,8 @@ scenario "leader-pause" {
   submit {
     job = builtin.whoami
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-  # machines.
   expect "deployment" {
     job         = "whoami"
-    within      = "90s"
     measured_as = "deploy_ms"
   }
   expect "service" {
@@ -20,7 +16,6 @@ scenario "leader-pause" {
     port      = "http"
     instances = 3
     version   = "1"
-    within    = "10s"
   }
 
   start "leader_watch" {}
@@ -58,7 +53,6 @@ scenario "leader-pause" {
 
   # Autopilot waits for `server_stabilization_time` (10 s), and checks every 2 s.
   expect "voters" {
-    within      = "60s"
     measured_as = "voter_again_ms"
   }
 

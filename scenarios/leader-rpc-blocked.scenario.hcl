@@ -17,12 +17,8 @@ scenario "leader-rpc-blocked" {
   submit {
     job = builtin.whoami
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-  # machines.
   expect "deployment" {
-    job    = "whoami"
-    within = "90s"
+    job = "whoami"
   }
 
   start "leader_watch" {}
@@ -46,12 +42,8 @@ scenario "leader-rpc-blocked" {
   heal "block-rpc" {}
 
   # Autopilot waits for `server_stabilization_time` (10 s), and checks every 2 s.
-  expect "voters" {
-    within = "90s"
-  }
-  expect "nodes" {
-    within = "60s"
-  }
+  expect "voters" {}
+  expect "nodes" {}
   expect "same_allocations" {
     job        = "whoami"
     running    = 3

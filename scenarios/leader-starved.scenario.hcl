@@ -18,12 +18,8 @@ scenario "leader-starved" {
   submit {
     job = builtin.whoami
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-  # machines.
   expect "deployment" {
-    job    = "whoami"
-    within = "90s"
+    job = "whoami"
   }
 
   start "writer" {
@@ -52,16 +48,10 @@ scenario "leader-starved" {
   hold {
     lasting = "10s"
   }
-  expect "leader" {
-    within = "60s"
-  }
+  expect "leader" {}
   heal "starve" {}
-  expect "voters" {
-    within = "90s"
-  }
-  expect "nodes" {
-    within = "60s"
-  }
+  expect "voters" {}
+  expect "nodes" {}
   expect "same_allocations" {
     job        = "whoami"
     running    = 3

@@ -17,12 +17,8 @@ scenario "new-addresses" {
   submit {
     job = builtin.whoami
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-  # machines.
   expect "deployment" {
-    job    = "whoami"
-    within = "90s"
+    job = "whoami"
   }
 
   readdress {
@@ -35,14 +31,11 @@ scenario "new-addresses" {
   }
   recover_peers {}
   expect "leader" {
-    within      = "60s"
     measured_as = "leader_again_ms"
   }
 
   # Autopilot waits for `server_stabilization_time` (10 s), and checks every 2 s.
-  expect "voters" {
-    within = "90s"
-  }
+  expect "voters" {}
 
   # A running client knows only the old addresses.
   restart {
@@ -53,13 +46,10 @@ scenario "new-addresses" {
   hold {
     lasting = "30s"
   }
-  expect "nodes" {
-    within = "60s"
-  }
+  expect "nodes" {}
   expect "same_allocations" {
     job      = "whoami"
     running  = 3
     restarts = true
-    within   = "60s"
   }
 }

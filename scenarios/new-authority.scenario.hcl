@@ -7,8 +7,7 @@ scenario "new-authority" {
     job = builtin.whoami
   }
   expect "deployment" {
-    job    = "whoami"
-    within = "90s"
+    job = "whoami"
   }
   start "load" {
     job  = "whoami"
@@ -20,18 +19,14 @@ scenario "new-authority" {
     on    = everyone
     trust = var.trust_first == "true" ? "both" : "old"
   }
-  expect "voters" {
-    within = "90s"
-  }
+  expect "voters" {}
 
   configure {
     on              = all(server)
     trust           = "both"
     new_certificate = true
   }
-  expect "voters" {
-    within = "90s"
-  }
+  expect "voters" {}
   for_each {
     agents = all(client)
 
@@ -51,9 +46,7 @@ scenario "new-authority" {
     on    = everyone
     trust = "new"
   }
-  expect "voters" {
-    within = "90s"
-  }
+  expect "voters" {}
   for_each {
     agents = all(client)
 
@@ -64,9 +57,7 @@ scenario "new-authority" {
     }
   }
 
-  expect "nodes" {
-    within = "60s"
-  }
+  expect "nodes" {}
   expect "same_allocations" {
     job        = "whoami"
     running    = 3

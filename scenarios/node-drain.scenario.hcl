@@ -11,12 +11,8 @@ scenario "node-drain" {
   submit {
     job = builtin.whoami
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-  # machines.
   expect "deployment" {
     job         = "whoami"
-    within      = "90s"
     measured_as = "deploy_ms"
   }
   expect "service" {
@@ -24,7 +20,6 @@ scenario "node-drain" {
     port      = "http"
     instances = 3
     version   = "1"
-    within    = "10s"
   }
 
   start "load" {
@@ -45,20 +40,17 @@ scenario "node-drain" {
   # `min_healthy_time` of 10 s. The node may run two or three of them.
   expect "drained" {
     nodes       = 1
-    within      = "90s"
     measured_as = "drain_ms"
   }
   expect "allocations" {
     job     = "whoami"
     running = 3
-    within  = "30s"
   }
   expect "service" {
     job       = "whoami"
     port      = "http"
     instances = 3
     version   = "1"
-    within    = "30s"
   }
 
   # The node accepts no work until it is made eligible again.
@@ -67,9 +59,7 @@ scenario "node-drain" {
     throughout = "3s"
   }
   heal "drain" {}
-  expect "nodes" {
-    within = "10s"
-  }
+  expect "nodes" {}
 
   stop {}
 

@@ -12,12 +12,8 @@ scenario "one-way-line" {
   submit {
     job = builtin.whoami
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-  # machines.
   expect "deployment" {
-    job    = "whoami"
-    within = "90s"
+    job = "whoami"
   }
 
   start "writer" {
@@ -42,12 +38,8 @@ scenario "one-way-line" {
   heal "deafen" {}
 
   # Autopilot waits for `server_stabilization_time` (10 s), and checks every 2 s.
-  expect "voters" {
-    within = "90s"
-  }
-  expect "nodes" {
-    within = "60s"
-  }
+  expect "voters" {}
+  expect "nodes" {}
   expect "same_allocations" {
     job        = "whoami"
     running    = 3

@@ -53,7 +53,5 @@ scenario "periodic-over-failover" {
   heal "kill" {}
 
   # Autopilot waits for `server_stabilization_time` (10 s), and checks every 2 s.
-  expect "voters" {
-    within = "90s"
-  }
+  expect "voters" {}
 }

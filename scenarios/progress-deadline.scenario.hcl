@@ -12,12 +12,8 @@ scenario "progress-deadline" {
   submit {
     job = builtin.canary
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 2 s. The rest is for slow
-  # machines.
   expect "deployment" {
     job         = "canary"
-    within      = "90s"
     measured_as = "deploy_ms"
   }
   expect "service" {
@@ -25,7 +21,6 @@ scenario "progress-deadline" {
     port      = "http"
     instances = 3
     version   = "1"
-    within    = "10s"
   }
 
   start "load" {
@@ -72,7 +67,6 @@ scenario "progress-deadline" {
   }
   expect "deployment" {
     job         = "canary"
-    within      = "90s"
     measured_as = "repaired_ms"
   }
   expect "service" {
@@ -80,7 +74,6 @@ scenario "progress-deadline" {
     port      = "http"
     instances = 3
     version   = "3"
-    within    = "30s"
   }
 
   stop {}

@@ -7,12 +7,8 @@ scenario "quorum-loss-and-recovery" {
   submit {
     job = builtin.whoami
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-  # machines.
   expect "deployment" {
     job         = "whoami"
-    within      = "90s"
     measured_as = "deploy_ms"
   }
   expect "service" {
@@ -20,7 +16,6 @@ scenario "quorum-loss-and-recovery" {
     port      = "http"
     instances = 3
     version   = "1"
-    within    = "10s"
   }
 
   start "load" {
@@ -60,28 +55,23 @@ scenario "quorum-loss-and-recovery" {
 
   # The servers start, find each other and elect a leader: 1 to 4 s, and more if votes are split.
   expect "leader" {
-    within      = "30s"
     measured_as = "leader_again_ms"
   }
 
   # Autopilot waits for `server_stabilization_time` (10 s), and checks every 2 s. It may know nothing about a
   # new leader for about 10 s.
   expect "voters" {
-    within      = "90s"
     measured_as = "voters_again_ms"
   }
 
   # Clients repeat a failed heartbeat after 15 to 30 s. The new leader gives every node 5 minutes, so none is
   # reported as down.
-  expect "nodes" {
-    within = "60s"
-  }
+  expect "nodes" {}
   expect "service" {
     job       = "whoami"
     port      = "http"
     instances = 3
     version   = "1"
-    within    = "10s"
   }
 
   stop {}

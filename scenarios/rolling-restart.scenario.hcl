@@ -7,12 +7,8 @@ scenario "rolling-restart" {
   submit {
     job = builtin.whoami
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-  # machines.
   expect "deployment" {
     job         = "whoami"
-    within      = "90s"
     measured_as = "deploy_ms"
   }
   expect "service" {
@@ -20,7 +16,6 @@ scenario "rolling-restart" {
     port      = "http"
     instances = 3
     version   = "1"
-    within    = "10s"
   }
 
   start "leader_watch" {}
@@ -45,7 +40,6 @@ scenario "rolling-restart" {
 
     # Continue only when each server votes, knows the leader, and is healthy according to autopilot.
     expect "voters" {
-      within      = "90s"
       measured_as = "voter_again_ms"
     }
   }
@@ -57,7 +51,6 @@ scenario "rolling-restart" {
     within = "15s"
   }
   expect "voters" {
-    within      = "90s"
     measured_as = "voter_again_ms"
   }
 

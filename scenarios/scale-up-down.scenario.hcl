@@ -11,12 +11,8 @@ scenario "scale-up-down" {
   submit {
     job = builtin.whoami
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-  # machines.
   expect "deployment" {
     job         = "whoami"
-    within      = "90s"
     measured_as = "deploy_ms"
   }
   expect "service" {
@@ -24,7 +20,6 @@ scenario "scale-up-down" {
     port      = "http"
     instances = 3
     version   = "1"
-    within    = "10s"
   }
 
   start "load" {
@@ -49,14 +44,12 @@ scenario "scale-up-down" {
     port        = "http"
     instances   = 6
     version     = "1"
-    within      = "60s"
     measured_as = "scale_up_ms"
   }
 
   # Nomad refuses to scale while a deployment runs.
   expect "deployment" {
-    job    = "whoami"
-    within = "90s"
+    job = "whoami"
   }
   scale {
     job   = "whoami"
@@ -68,7 +61,6 @@ scenario "scale-up-down" {
     port        = "http"
     instances   = 3
     version     = "1"
-    within      = "60s"
     measured_as = "scale_down_ms"
   }
   hold {

@@ -24,15 +24,13 @@ scenario "secret-changes" {
     variables = { change_mode = var.change_mode }
   }
   expect "deployment" {
-    job    = "whoami"
-    within = "90s"
+    job = "whoami"
   }
   expect "service" {
     job       = "whoami"
     port      = "http"
     instances = 3
     version   = "1"
-    within    = "30s"
   }
   start "load" {
     job      = "whoami"

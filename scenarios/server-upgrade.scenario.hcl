@@ -7,17 +7,12 @@ scenario "server-upgrade" {
 
   expect "versions" {
     different = 1
-    within    = "10s"
   }
   submit {
     job = builtin.whoami
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-  # machines.
   expect "deployment" {
     job         = "whoami"
-    within      = "90s"
     measured_as = "deploy_ms"
   }
   expect "service" {
@@ -25,7 +20,6 @@ scenario "server-upgrade" {
     port      = "http"
     instances = 3
     version   = "1"
-    within    = "10s"
   }
 
   start "leader_watch" {}
@@ -51,7 +45,6 @@ scenario "server-upgrade" {
 
     # Continue only when each server votes, knows the leader, and is healthy according to autopilot.
     expect "voters" {
-      within      = "90s"
       measured_as = "voter_again_ms"
     }
 
@@ -59,7 +52,6 @@ scenario "server-upgrade" {
     # the others within a second, and compares everything every 30 s.
     expect "versions" {
       different = 2
-      within    = "60s"
     }
 
     # A cluster with two versions has a leader and places jobs.
@@ -75,11 +67,9 @@ scenario "server-upgrade" {
   expect "allocations" {
     job     = "whoami"
     running = 4
-    within  = "60s"
   }
   expect "deployment" {
-    job    = "whoami"
-    within = "90s"
+    job = "whoami"
   }
 
   upgrade {
@@ -89,12 +79,10 @@ scenario "server-upgrade" {
     within = "15s"
   }
   expect "voters" {
-    within      = "90s"
     measured_as = "voter_again_ms"
   }
   expect "versions" {
     different = 1
-    within    = "60s"
   }
 
   stop {}

@@ -14,14 +14,12 @@ scenario "servers-replaced-new-first" {
     job = builtin.whoami
   }
   expect "deployment" {
-    job    = "whoami"
-    within = "90s"
+    job = "whoami"
   }
 
   # A new server gets a vote after `server_stabilization_time` (10 s), at autopilot's next check (every 10 s).
   expect "voters" {
     healthy = 6
-    within  = "90s"
   }
   start "load" {
     job  = "whoami"
@@ -39,7 +37,6 @@ scenario "servers-replaced-new-first" {
   # Gossip reports a server as failed after 30 to 45 s. Then autopilot removes it.
   expect "voters" {
     healthy     = 4
-    within      = "3m"
     measured_as = "removed_ms"
   }
   remove_server {
@@ -47,12 +44,9 @@ scenario "servers-replaced-new-first" {
   }
   expect "voters" {
     healthy     = 3
-    within      = "3m"
     measured_as = "removed_ms"
   }
-  expect "nodes" {
-    within = "60s"
-  }
+  expect "nodes" {}
   stop {}
 
   scale {
@@ -63,7 +57,6 @@ scenario "servers-replaced-new-first" {
   expect "allocations" {
     job     = "whoami"
     running = 6
-    within  = "90s"
   }
   measure "requests_lost" {
     at_most = 0

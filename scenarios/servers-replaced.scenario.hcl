@@ -23,12 +23,8 @@ scenario "servers-replaced" {
   submit {
     job = builtin.whoami
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-  # machines.
   expect "deployment" {
-    job    = "whoami"
-    within = "90s"
+    job = "whoami"
   }
 
   start "load" {
@@ -48,7 +44,6 @@ scenario "servers-replaced" {
     # Gossip reports the old one as failed after 30 to 45 s. Because there are four voters, autopilot then
     # removes it.
     expect "voters" {
-      within      = "3m"
       measured_as = "replaced_ms"
     }
 
@@ -67,7 +62,6 @@ scenario "servers-replaced" {
     within = "15s"
   }
   expect "voters" {
-    within      = "3m"
     measured_as = "replaced_ms"
   }
 
@@ -88,7 +82,6 @@ scenario "servers-replaced" {
   expect "allocations" {
     job         = "whoami"
     running     = 6
-    within      = "60s"
     measured_as = "followed_ms"
   }
 

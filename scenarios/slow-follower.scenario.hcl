@@ -9,7 +9,6 @@ scenario "slow-follower" {
 
   expect "deployment" {
     job         = "whoami"
-    within      = "90s"
     measured_as = "deploy_ms"
   }
   expect "service" {
@@ -17,7 +16,6 @@ scenario "slow-follower" {
     port      = "http"
     instances = 3
     version   = "1"
-    within    = "10s"
   }
 
   start "leader_watch" {}
@@ -46,7 +44,6 @@ scenario "slow-follower" {
   # Autopilot reports a server as unhealthy if it is more than 250 entries behind (`max_trailing_logs`), or
   # has not answered for 200 ms (`last_contact_threshold`).
   expect "voters" {
-    within      = "60s"
     measured_as = "voter_again_ms"
   }
 

@@ -15,12 +15,8 @@ scenario "slow-line" {
   submit {
     job = builtin.whoami
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-  # machines.
   expect "deployment" {
-    job    = "whoami"
-    within = "90s"
+    job = "whoami"
   }
 
   start "leader_watch" {}
@@ -42,12 +38,8 @@ scenario "slow-line" {
   heal "delay" {}
 
   # Autopilot waits for `server_stabilization_time` (10 s), and checks every 2 s.
-  expect "voters" {
-    within = "90s"
-  }
-  expect "nodes" {
-    within = "60s"
-  }
+  expect "voters" {}
+  expect "nodes" {}
   expect "same_allocations" {
     job        = "whoami"
     running    = 3

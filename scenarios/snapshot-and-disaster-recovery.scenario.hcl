@@ -7,12 +7,8 @@ scenario "snapshot-and-disaster-recovery" {
   submit {
     job = builtin.whoami
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-  # machines.
   expect "deployment" {
     job         = "whoami"
-    within      = "90s"
     measured_as = "deploy_ms"
   }
   expect "service" {
@@ -20,7 +16,6 @@ scenario "snapshot-and-disaster-recovery" {
     port      = "http"
     instances = 3
     version   = "1"
-    within    = "10s"
   }
 
   snapshot {}
@@ -32,7 +27,6 @@ scenario "snapshot-and-disaster-recovery" {
   expect "completed" {
     job         = "batch"
     allocations = 3
-    within      = "60s"
   }
 
   inject "wipe" {
@@ -46,7 +40,6 @@ scenario "snapshot-and-disaster-recovery" {
   # The servers find each other and start a new cluster. The restore waits for a leader.
   restore {}
   expect "leader" {
-    within      = "30s"
     measured_as = "restored_ms"
   }
 
@@ -65,13 +58,10 @@ scenario "snapshot-and-disaster-recovery" {
     path   = "/v1/job/batch"
     status = 404
   }
-  expect "voters" {
-    within = "90s"
-  }
+  expect "voters" {}
 
   # Clients repeat a failed heartbeat after 1 to 30 s, and a failed registration after 15 to 30 s.
   expect "nodes" {
-    within      = "2m"
     measured_as = "nodes_again_ms"
   }
   expect "service" {
@@ -79,7 +69,6 @@ scenario "snapshot-and-disaster-recovery" {
     port        = "http"
     instances   = 3
     version     = "1"
-    within      = "2m"
     measured_as = "service_again_ms"
   }
 
@@ -89,15 +78,12 @@ scenario "snapshot-and-disaster-recovery" {
   restart {
     on = all(client)
   }
-  expect "nodes" {
-    within = "2m"
-  }
+  expect "nodes" {}
   submit {
     job = builtin.whoami-v2
   }
   expect "deployment" {
     job         = "whoami"
-    within      = "90s"
     measured_as = "deploy_again_ms"
   }
 }

@@ -17,12 +17,8 @@ scenario "spot-notice" {
   submit {
     job = builtin.whoami
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-  # machines.
   expect "deployment" {
-    job    = "whoami"
-    within = "90s"
+    job = "whoami"
   }
 
   start "load" {
@@ -47,7 +43,6 @@ scenario "spot-notice" {
     job       = "whoami"
     port      = "http"
     instances = 3
-    within    = "20s"
   }
   inject "kill" {
     on = last
@@ -60,9 +55,7 @@ scenario "spot-notice" {
   }
   heal "kill" {}
   heal "drain" {}
-  expect "nodes" {
-    within = "60s"
-  }
+  expect "nodes" {}
 
   stop {}
 

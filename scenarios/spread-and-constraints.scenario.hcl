@@ -17,7 +17,6 @@ scenario "spread-and-constraints" {
     running  = 4
     nodes    = 3
     per_node = 2
-    within   = "30s"
   }
   call {
     path  = "/v1/job/apart/summary"
@@ -62,6 +61,5 @@ scenario "spread-and-constraints" {
     running  = 6
     nodes    = 3
     per_node = 2
-    within   = "30s"
   }
 }

@@ -28,7 +28,6 @@ scenario "system-job-and-new-client" {
     job     = "everywhere"
     running = 2
     nodes   = 2
-    within  = "30s"
   }
 
   heal "stop" {}
@@ -36,14 +35,12 @@ scenario "system-job-and-new-client" {
   # The node is ready after its first heartbeat. If the client finds no server, it tries again after 15 to 30
   # s.
   expect "nodes" {
-    ready  = 3
-    within = "60s"
+    ready = 3
   }
   expect "allocations" {
     job         = "everywhere"
     running     = 3
     nodes       = 3
-    within      = "30s"
     measured_as = "placed_on_new_node_ms"
   }
 
@@ -60,7 +57,6 @@ scenario "system-job-and-new-client" {
     job     = "everywhere"
     running = 2
     nodes   = 2
-    within  = "15s"
   }
   expect "allocations" {
     job        = "everywhere"
@@ -73,6 +69,5 @@ scenario "system-job-and-new-client" {
     job     = "everywhere"
     running = 3
     nodes   = 3
-    within  = "60s"
   }
 }

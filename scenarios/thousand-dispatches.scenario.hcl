@@ -26,7 +26,6 @@ scenario "thousand-dispatches" {
     expect "completed" {
       job         = "parameterized"
       allocations = var.children
-      within      = "30m"
       measured_as = "all_done_ms"
     }
   }

@@ -8,9 +8,7 @@ scenario "turn-on-acls" {
     on  = everyone
     set = { "acl.enabled" = "false" }
   }
-  expect "voters" {
-    within = "90s"
-  }
+  expect "voters" {}
   for_each {
     agents = all(client)
 
@@ -25,8 +23,7 @@ scenario "turn-on-acls" {
     job = builtin.whoami
   }
   expect "deployment" {
-    job    = "whoami"
-    within = "90s"
+    job = "whoami"
   }
   start "load" {
     job  = "whoami"
@@ -41,9 +38,7 @@ scenario "turn-on-acls" {
       on  = each
       set = { "acl.enabled" = var.servers_first }
     }
-    expect "voters" {
-      within = "90s"
-    }
+    expect "voters" {}
   }
 
   # A client asks the servers about each token.
@@ -73,9 +68,7 @@ scenario "turn-on-acls" {
     status = 403
   }
 
-  expect "nodes" {
-    within = "60s"
-  }
+  expect "nodes" {}
   expect "same_allocations" {
     job        = "whoami"
     running    = 3

@@ -7,9 +7,7 @@ scenario "turn-on-tls" {
     on  = everyone
     set = { "tls.http" = "false", "tls.rpc" = "false" }
   }
-  expect "voters" {
-    within = "90s"
-  }
+  expect "voters" {}
   for_each {
     agents = all(client)
 
@@ -24,8 +22,7 @@ scenario "turn-on-tls" {
     job = builtin.whoami
   }
   expect "deployment" {
-    job    = "whoami"
-    within = "90s"
+    job = "whoami"
   }
   start "load" {
     job  = "whoami"
@@ -42,9 +39,7 @@ scenario "turn-on-tls" {
       set = { "tls.http" = "true", "tls.rpc" = "true", "tls.rpc_upgrade_mode" = var.upgrade_mode }
     }
   }
-  expect "voters" {
-    within = "90s"
-  }
+  expect "voters" {}
   for_each {
     agents = all(client)
 
@@ -70,9 +65,7 @@ scenario "turn-on-tls" {
       on  = each
       set = { "tls.rpc_upgrade_mode" = "false" }
     }
-    expect "voters" {
-      within = "90s"
-    }
+    expect "voters" {}
   }
   for_each {
     agents = all(client)
@@ -91,9 +84,7 @@ scenario "turn-on-tls" {
     }
   }
 
-  expect "nodes" {
-    within = "60s"
-  }
+  expect "nodes" {}
   expect "same_allocations" {
     job        = "whoami"
     running    = 3

@@ -59,11 +59,8 @@ scenario "two-regions" {
     to  = "west"
   }
   region "west" {
-    # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-    # machines.
     expect "deployment" {
       job         = "whoami"
-      within      = "90s"
       measured_as = "deploy_ms"
     }
     expect "service" {
@@ -71,7 +68,6 @@ scenario "two-regions" {
       port      = "http"
       instances = 3
       version   = "1"
-      within    = "10s"
     }
   }
   call {
@@ -147,7 +143,6 @@ scenario "two-regions" {
 
     # Autopilot waits for 10 s, and checks every 2 s.
     expect "voters" {
-      within      = "60s"
       measured_as = "voter_again_ms"
     }
   }

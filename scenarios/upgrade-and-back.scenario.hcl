@@ -12,8 +12,7 @@ scenario "upgrade-and-back" {
     job = builtin.whoami
   }
   expect "deployment" {
-    job    = "whoami"
-    within = "90s"
+    job = "whoami"
   }
 
   for_each {
@@ -22,9 +21,7 @@ scenario "upgrade-and-back" {
     upgrade {
       on = each
     }
-    expect "voters" {
-      within = "90s"
-    }
+    expect "voters" {}
   }
 
   put_variable {
@@ -35,8 +32,7 @@ scenario "upgrade-and-back" {
     job = builtin.whoami-v2
   }
   expect "deployment" {
-    job    = "whoami"
-    within = "2m"
+    job = "whoami"
   }
 
   # This makes the leader write its whole state to its disk, as every server does from time to time.
@@ -48,9 +44,7 @@ scenario "upgrade-and-back" {
     downgrade {
       on = each
     }
-    expect "voters" {
-      within = "90s"
-    }
+    expect "voters" {}
   }
 
   call {
@@ -66,6 +60,5 @@ scenario "upgrade-and-back" {
   expect "allocations" {
     job     = "whoami"
     running = 4
-    within  = "90s"
   }
 }

@@ -17,12 +17,8 @@ scenario "upgrade-keeps-everything" {
   submit {
     job = builtin.whoami
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-  # machines.
   expect "deployment" {
-    job    = "whoami"
-    within = "90s"
+    job = "whoami"
   }
 
   call {
@@ -39,19 +35,13 @@ scenario "upgrade-keeps-everything" {
     }
 
     # Autopilot waits for `server_stabilization_time` (10 s), and checks every 2 s.
-    expect "voters" {
-      within = "90s"
-    }
+    expect "voters" {}
   }
   upgrade {
     on = leader
   }
-  expect "voters" {
-    within = "90s"
-  }
-  expect "nodes" {
-    within = "60s"
-  }
+  expect "voters" {}
+  expect "nodes" {}
 
   # The variable was encrypted with what is now an old key.
   rotate_root_key {}
@@ -63,7 +53,6 @@ scenario "upgrade-keeps-everything" {
   expect "same_allocations" {
     job     = "whoami"
     running = 3
-    within  = "15s"
   }
   scale {
     job   = "whoami"
@@ -73,7 +62,6 @@ scenario "upgrade-keeps-everything" {
   expect "allocations" {
     job     = "whoami"
     running = 4
-    within  = "60s"
   }
   call {
     method = "DELETE"

@@ -23,15 +23,13 @@ scenario "vault-away" {
     job = builtin.whoami-vault
   }
   expect "deployment" {
-    job    = "whoami"
-    within = "90s"
+    job = "whoami"
   }
   expect "service" {
     job       = "whoami"
     port      = "http"
     instances = 3
     version   = "1"
-    within    = "30s"
   }
   start "load" {
     job      = "whoami"

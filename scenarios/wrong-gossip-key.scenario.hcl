@@ -17,7 +17,6 @@ scenario "wrong-gossip-key" {
   # 30 s of suspicion with three members).
   expect "members" {
     alive       = 2
-    within      = "90s"
     measured_as = "shut_out_ms"
   }
 
@@ -29,14 +28,11 @@ scenario "wrong-gossip-key" {
   heal "wrong-gossip-key" {}
   expect "members" {
     alive       = 3
-    within      = "90s"
     measured_as = "let_in_ms"
   }
 
   # Autopilot waits for `server_stabilization_time` (10 s), and checks every 2 s.
-  expect "voters" {
-    within = "60s"
-  }
+  expect "voters" {}
 
   stop {}
 

@@ -12,12 +12,8 @@ scenario "zone-loss" {
   submit {
     job = builtin.whoami
   }
-
-  # The job's `update` block starts one instance at a time, each healthy after 1 s. The rest is for slow
-  # machines.
   expect "deployment" {
-    job    = "whoami"
-    within = "90s"
+    job = "whoami"
   }
 
   # A new leader notices the loss of a node only after its next heartbeat or after 5 minutes
@@ -46,16 +42,11 @@ scenario "zone-loss" {
   heal "kill" {}
 
   # Autopilot waits for `server_stabilization_time` (10 s), and checks every 2 s.
-  expect "voters" {
-    within = "90s"
-  }
-  expect "nodes" {
-    within = "60s"
-  }
+  expect "voters" {}
+  expect "nodes" {}
   expect "allocations" {
     job     = "whoami"
     running = 3
-    within  = "30s"
   }
   stop {}
 }

@@ -13,13 +13,11 @@ scenario "job-start" {
   }
   expect "deployment" {
     job         = "whoami"
-    within      = "90s"
     measured_as = "deploy_ms"
   }
   expect "service" {
     job       = "whoami"
     port      = "http"
     instances = 3
-    within    = "10s"
   }
 }

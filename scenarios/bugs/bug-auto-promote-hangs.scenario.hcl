@@ -20,8 +20,7 @@ scenario "bug-auto-promote-hangs" {
     distinct_hosts = true
   }
   expect "deployment" {
-    job    = "web"
-    within = "60s"
+    job = "web"
   }
   heal "ineligible" {}
   # Only one canary fits, so the deployment waits.
@@ -48,7 +47,6 @@ scenario "bug-auto-promote-hangs" {
   expect "allocations" {
     job     = "web"
     running = 2
-    within  = "30s"
   }
   heal "drain" {}
   heal "ineligible" {}

@@ -20,15 +20,13 @@ scenario "bug-batch-lost" {
   expect "allocations" {
     job     = "long"
     running = 1
-    within  = "90s"
   }
   drain {
     on       = "client-1"
     deadline = "2s"
   }
   expect "drained" {
-    nodes  = 1
-    within = "90s"
+    nodes = 1
   }
   hold {
     lasting = "12s"

@@ -19,8 +19,7 @@ scenario "bug-canaries-never-placed" {
     distinct_hosts = true
   }
   expect "deployment" {
-    job    = "web"
-    within = "60s"
+    job = "web"
   }
   heal "ineligible" {}
   # Only one canary fits, so the deployment waits.
@@ -46,7 +45,6 @@ scenario "bug-canaries-never-placed" {
   expect "allocations" {
     job     = "web"
     running = 1
-    within  = "30s"
   }
   heal "drain" {}
   heal "ineligible" {}

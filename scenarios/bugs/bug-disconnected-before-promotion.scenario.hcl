@@ -24,8 +24,7 @@ scenario "bug-disconnected-before-promotion" {
     disconnect = "best_score"
   }
   expect "deployment" {
-    job    = "web"
-    within = "60s"
+    job = "web"
   }
   sample_job {
     job        = "web"
@@ -36,7 +35,6 @@ scenario "bug-disconnected-before-promotion" {
   expect "canaries" {
     job     = "web"
     healthy = 1
-    within  = "60s"
   }
   inject "pause" {
     on = "client-1"
@@ -44,7 +42,6 @@ scenario "bug-disconnected-before-promotion" {
   expect "node" {
     on     = "client-1"
     status = "disconnected"
-    within = "60s"
   }
   # Longer than the reschedule delay.
   hold {

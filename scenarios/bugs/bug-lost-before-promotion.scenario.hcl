@@ -24,8 +24,7 @@ scenario "bug-lost-before-promotion" {
     canary = 1
   }
   expect "deployment" {
-    job    = "web"
-    within = "60s"
+    job = "web"
   }
   sample_job {
     job     = "web"
@@ -36,7 +35,6 @@ scenario "bug-lost-before-promotion" {
   expect "canaries" {
     job     = "web"
     healthy = 1
-    within  = "60s"
   }
   inject "kill" {
     on = "client-1"
@@ -44,7 +42,6 @@ scenario "bug-lost-before-promotion" {
   expect "node" {
     on     = "client-1"
     status = "down"
-    within = "60s"
   }
   call {
     path     = "/v1/job/web/evaluations"

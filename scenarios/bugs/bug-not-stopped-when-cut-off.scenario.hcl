@@ -19,14 +19,12 @@ scenario "bug-not-stopped-when-cut-off" {
     job = "fenced.nomad.hcl"
   }
   expect "deployment" {
-    job    = "fenced"
-    within = "90s"
+    job = "fenced"
   }
   expect "client_tasks" {
     job     = "fenced"
     on      = "client-1"
     running = 4
-    within  = "10s"
   }
   inject "isolate" {
     on = "client-1"

@@ -18,8 +18,7 @@ scenario "bug-paused-deadline" {
     job = "paused.nomad.hcl"
   }
   expect "deployment" {
-    job    = "paused"
-    within = "90s"
+    job = "paused"
   }
   submit {
     job       = "paused.nomad.hcl"

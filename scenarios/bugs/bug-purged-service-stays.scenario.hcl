@@ -15,8 +15,7 @@ scenario "bug-purged-service-stays" {
     disconnect = "best_score"
   }
   expect "deployment" {
-    job    = "web"
-    within = "60s"
+    job = "web"
   }
   inject "pause" {
     on = "client-1"
@@ -24,7 +23,6 @@ scenario "bug-purged-service-stays" {
   expect "node" {
     on     = "client-1"
     status = "disconnected"
-    within = "60s"
   }
   stop_job {
     job   = "web"

@@ -18,16 +18,14 @@ scenario "bug-restart-block-ignored" {
     job = "policy.nomad.hcl"
   }
   expect "deployment" {
-    job    = "policy"
-    within = "90s"
+    job = "policy"
   }
   submit {
     job       = "policy.nomad.hcl"
     variables = { attempts = 0 }
   }
   expect "deployment" {
-    job    = "policy"
-    within = "90s"
+    job = "policy"
   }
   signal {
     job    = "policy"

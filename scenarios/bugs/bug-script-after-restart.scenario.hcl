@@ -23,8 +23,7 @@ scenario "bug-script-after-restart" {
     job = "scripted.nomad.hcl"
   }
   expect "deployment" {
-    job    = "scripted"
-    within = "90s"
+    job = "scripted"
   }
   inject "stop" {
     on         = "client-1"

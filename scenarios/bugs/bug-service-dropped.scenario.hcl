@@ -19,13 +19,11 @@ scenario "bug-service-dropped" {
     job = "listed.nomad.hcl"
   }
   expect "deployment" {
-    job    = "listed"
-    within = "90s"
+    job = "listed"
   }
   expect "registered" {
     service   = "listed"
     instances = 1
-    within    = "15s"
   }
 
   # A busy scheduler would be late, too.
@@ -38,13 +36,10 @@ scenario "bug-service-dropped" {
     on = "client-1"
   }
   expect "nodes" {
-    ready  = 0
-    within = "60s"
+    ready = 0
   }
   heal "pause" {}
-  expect "nodes" {
-    within = "60s"
-  }
+  expect "nodes" {}
   call {
     method = "PUT"
     path   = "/v1/operator/scheduler/configuration"

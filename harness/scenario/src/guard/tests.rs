@@ -312,7 +312,7 @@ async fn a_drain_that_waits_for_another_job_is_inconclusive() {
         .unwrap();
         let never = Step::Expect {
             that: Condition::Drained { nodes: 3 },
-            within: Duration::from_secs(3),
+            limit: crate::step::StepLimit::Stated(Duration::from_secs(3)),
             measured_as: None,
         };
         let error = never

@@ -12,7 +12,7 @@ use crate::job::{JobTestMode, JobsAtStart, ScenarioJob, ScenarioJobs};
 use crate::pick::AgentSelector;
 use crate::probe::Condition;
 use crate::scenario::{JOB_RESTART, JOB_START, JOB_TEMPLATE, Scenario};
-use crate::step::{CheckPhase, Disturbance, PoststopCheck, Step, all_steps};
+use crate::step::{CheckPhase, Disturbance, PoststopCheck, Step, StepLimit, all_steps};
 use crate::workload::Workload;
 use crate::workload::load::AllowedRequestLoss;
 
@@ -277,10 +277,11 @@ fn rate(scenario: &Scenario) -> u32 {
     given.filter(|rate| *rate > 0).unwrap_or(RATE)
 }
 
-pub(super) fn expect(that: Condition, within: Duration) -> Step {
+/// The user has not said how long a job may take, so no time here is a claim.
+pub(super) fn expect(that: Condition, patience: Duration) -> Step {
     Step::Expect {
         that,
-        within,
+        limit: StepLimit::Patience(patience),
         measured_as: None,
     }
 }

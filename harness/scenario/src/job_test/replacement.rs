@@ -13,7 +13,7 @@ use crate::job::http_check::PortCheck;
 use crate::job::{ScenarioJob, ScenarioJobs, ServiceEndpoint};
 use crate::pick::{AgentSelector, CompanionPick};
 use crate::probe::Condition;
-use crate::step::{ApiCallStep, Step, all_steps};
+use crate::step::{ApiCallStep, Step, StepLimit, all_steps};
 use crate::workload::load::{self, AllowedRequestLoss, HttpLoad};
 use crate::workload::{Workload, rollout};
 
@@ -27,6 +27,8 @@ const WITH_COMPANIONS: [&str; 2] = ["whoami-consul", "whoami-vault"];
 const SAMPLE_SECRET: &str = "rehearse/whoami";
 /// How long canaries may take to be healthy, besides the times in their file.
 const CANARIES_WITHIN: Duration = Duration::from_secs(90);
+/// How long a job may take to answer after its deployment, which has waited for its instances already.
+const DEPLOYED_ANSWERS_WITHIN: Duration = Duration::from_secs(10);
 
 /// Returns the first step that still refers to the sample job after another job has replaced it. Such a
 /// step depends on its count, its versions or its answers.
@@ -145,9 +147,9 @@ impl<'a> Replacement<'a> {
             Step::Submit { name, to: None, .. } if name == SAMPLE_JOB_V2 => self.update(),
             Step::Expect {
                 that,
-                within,
+                limit,
                 measured_as,
-            } => self.expect(that, *within, measured_as.as_deref()),
+            } => self.expect(that, *limit, measured_as.as_deref()),
             Step::Hold {
                 that: Some(that),
                 lasting,
@@ -268,7 +270,7 @@ impl<'a> Replacement<'a> {
     fn expect(
         &mut self,
         that: &Condition,
-        mut within: Duration,
+        mut limit: StepLimit,
         measured_as: Option<&str>,
     ) -> Vec<Step> {
         let is_of_jobs = that.job() == Some(SAMPLE_JOB);
@@ -276,8 +278,13 @@ impl<'a> Replacement<'a> {
             .scenario_jobs
             .endpoints()
             .any(|endpoint| endpoint.is_optional);
-        if has_optional && matches!(that, Condition::Service { .. }) {
-            within += self.grace();
+        if matches!(that, Condition::Service { .. }) {
+            if self.is_deployed && matches!(limit, StepLimit::Patience(_)) {
+                limit = StepLimit::Patience(DEPLOYED_ANSWERS_WITHIN);
+            }
+            if has_optional {
+                limit = limit + self.grace();
+            }
         }
         let waits_for_jobs = that.job().is_some() || matches!(that, Condition::Drained { .. });
         let are_starting = !self.is_deployed || matches!(that, Condition::Deployment { .. });
@@ -288,13 +295,13 @@ impl<'a> Replacement<'a> {
                 _ => name.to_owned(),
             });
             names.extend(measured_as.clone().map(|name| (name, None)));
-            let mut within = within;
+            let mut limit = limit;
             if waits_for_jobs {
-                within += self.extra_time(that.job(), are_starting);
+                limit = limit + self.extra_time(that.job(), are_starting);
             }
             steps.push(Step::Expect {
                 that,
-                within,
+                limit,
                 measured_as,
             });
         }

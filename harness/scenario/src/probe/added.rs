@@ -30,6 +30,10 @@ pub(crate) trait Probe: fmt::Display + Sync {
     fn asks_servers(&self) -> bool {
         true
     }
+    /// Returns how long a step without a limit waits for it on a calm machine.
+    fn patience(&self) -> Duration {
+        super::PATIENCE
+    }
     /// Returns the shortest pause between two checks, if they are expensive.
     fn interval_min(&self) -> Duration {
         Duration::ZERO

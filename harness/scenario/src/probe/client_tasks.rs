@@ -267,6 +267,10 @@ impl Probe for ClientTasks {
         vec![Capability::RealNomad.into(), ACCESS_TO_CLIENTS]
     }
 
+    fn patience(&self) -> Duration {
+        super::PATIENCE_WITH_CLIENTS
+    }
+
     fn asks_servers(&self) -> bool {
         self.on.asks_servers()
     }

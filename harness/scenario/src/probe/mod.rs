@@ -36,6 +36,7 @@ pub mod versions;
 pub mod voters;
 
 use std::fmt;
+use std::time::Duration;
 
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::PollOutcome;
@@ -55,6 +56,16 @@ pub(crate) use self::allocations::evaluation_details;
 #[doc(hidden)]
 pub use self::settled::wait_until_whole;
 pub use crate::job::http_check::HttpCheck;
+
+/// How long a step without a limit waits. Nomad retries an evaluation that went to a lost server after 60 s.
+const PATIENCE: Duration = Duration::from_secs(90);
+/// A client repeats a failed heartbeat, and then a failed registration, each after up to 30 s.
+const PATIENCE_WITH_CLIENTS: Duration = Duration::from_secs(120);
+/// The leader checks all members every 60 s, before autopilot does its work. Consul's agents take up to 2 minutes to
+/// compare their services with the catalog.
+const PATIENCE_WITH_GOSSIP: Duration = Duration::from_secs(180);
+/// Each allocation is a process that this machine has to start.
+const PATIENCE_PER_ALLOCATION: Duration = Duration::from_secs(2);
 
 /// Generates the list of probes from a table with their data, their syntax in scripts, their implementation,
 /// what their answer rests on, and their description in reports. If the condition is about a job, `job` is the field with its ID.
@@ -418,6 +429,17 @@ impl Probe for Condition {
 
     fn asks_servers(&self) -> bool {
         *self != Self::ConsulLeader
+    }
+
+    fn patience(&self) -> Duration {
+        match self {
+            Self::Nodes { .. } => PATIENCE_WITH_CLIENTS,
+            Self::Voters { .. } | Self::ConsulServices { .. } => PATIENCE_WITH_GOSSIP,
+            Self::Completed { allocations, .. } => {
+                PATIENCE + PATIENCE_PER_ALLOCATION * u32::try_from(*allocations).unwrap_or(u32::MAX)
+            }
+            _ => PATIENCE,
+        }
     }
 
     fn released(&self) -> Option<&Condition> {

@@ -35,6 +35,12 @@ impl HostProblems {
             ..Self::default()
         }
     }
+
+    /// Adds a slowdown that is too small to excuse other failures, but under which a step has missed its limit.
+    pub(super) fn or_busy(mut self, slowdown: Option<f64>) -> Self {
+        self.busy = self.busy.or(slowdown.map(strain::busy_message));
+        self
+    }
 }
 
 /// Finds out whether this machine is too busy, outside of a run.

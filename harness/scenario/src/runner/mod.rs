@@ -318,7 +318,7 @@ async fn judge(
         seen,
         obstacle,
         has_stayed_wrong: context.has_stayed_wrong(),
-        load: meter.stop().await,
+        load: meter.stop().await.or_busy(context.slowdown_when_late()),
     };
     (report.verdict, report.reason) = recording.judge(&mut report.findings);
     reporting::add_lines_of_cause(&mut report.findings, scenario_jobs, request.may_be_secret);

@@ -123,8 +123,8 @@ impl Default for RunRequest {
 pub struct TestInputs {
     /// Is used instead of the measured load.
     pub load: Option<HostProblems>,
-    /// For a test that expects a pass. Steps get extra time for the measured load, although `load` decides the verdict,
-    /// and a time scale does not shorten their limits.
+    /// For a test that expects a pass. The measured load also stretches stated limits, although `load` decides the verdict,
+    /// and a time scale does not shorten them.
     pub is_patient: bool,
     /// Replaces the time that a fault's effect may take to show.
     pub effect_within: Option<Duration>,

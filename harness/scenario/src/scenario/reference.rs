@@ -178,8 +178,8 @@ fn write_steps(text: &mut String) {
         write_arguments(text, form.args);
         match form.choice {
             ArgumentDependency::Free => {}
-            ArgumentDependency::ExactlyOne(names) => {
-                text.push_str(&format!("Give exactly one of {}.\n\n", quoted_list(names)));
+            ArgumentDependency::AtMostOne(names) => {
+                text.push_str(&format!("Give at most one of {}.\n\n", quoted_list(names)));
             }
             ArgumentDependency::AtLeastOne(names) => {
                 text.push_str(&format!("Give at least one of {}.\n\n", quoted_list(names)));

@@ -280,7 +280,6 @@ fn missing_arguments_and_invalid_values_are_reported() {
             "6:1: `inject \"kill\"` needs `on`, which takes agents",
             "8:10: `within` is a duration and needs a unit (did you mean `\"15s\"`?)",
             "11:10: `sec` is not a unit of time (did you mean `s`?)",
-            "13:1: `expect` takes one of `within`, `throughout`, `never`",
             "15:1: `expect` takes only one of `within`, `never`",
             "20:9: `ready` takes a whole number from 0, but this is a string",
             "24:8: `rate` takes a whole number from 1, but this is a number",

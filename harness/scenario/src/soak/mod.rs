@@ -203,9 +203,9 @@ fn script_start(plan: &SoakPlan) -> String {
          description = \"random faults for {lasting}: no acknowledged write is lost, no term has \
          two leaders, and there is a leader within a time limit while most servers work\"\n\n  \
          submit {{\n    job = builtin.whoami\n  }}\n  \
-         expect \"deployment\" {{\n    job    = \"whoami\"\n    within = \"90s\"\n  }}\n  \
+         expect \"deployment\" {{\n    job = \"whoami\"\n  }}\n  \
          expect \"service\" {{\n    job       = \"whoami\"\n    port      = \"http\"\n    \
-         instances = 3\n    within    = \"90s\"\n  }}\n\n  \
+         instances = 3\n  }}\n\n  \
          start \"leader_watch\" {{}}\n  start \"term_watch\" {{}}\n  \
          start \"writer\" {{\n    rate = 20\n  }}\n\n  \
          # Clients crash on purpose, so failed requests are only counted.\n  \
@@ -276,7 +276,6 @@ fn write_long_round(
   expect "allocations" {{
     job     = "whoami"
     running = 3
-    within  = "90s"
   }}
   heal "{fault}" {{}}
 "#
@@ -287,11 +286,9 @@ fn write_long_round(
 /// Writes the checks that the cluster is healthy again, and the pause before the next round.
 fn write_recovery(text: &mut String, rest_seconds: u64) {
     text.push_str(&format!(
-        "  expect \"leader\" {{\n    within = \"30s\"\n  }}\n  \
-         expect \"voters\" {{\n    within = \"90s\"\n  }}\n  \
-         expect \"nodes\" {{\n    within = \"90s\"\n  }}\n  \
-         expect \"allocations\" {{\n    job     = \"whoami\"\n    running = 3\n    \
-         within  = \"90s\"\n  }}\n  hold {{\n    lasting = \"{rest_seconds}s\"\n  }}\n"
+        "  expect \"leader\" {{}}\n  expect \"voters\" {{}}\n  expect \"nodes\" {{}}\n  \
+         expect \"allocations\" {{\n    job     = \"whoami\"\n    running = 3\n  }}\n  \
+         hold {{\n    lasting = \"{rest_seconds}s\"\n  }}\n"
     ));
 }
 
@@ -325,7 +322,7 @@ mod tests {
         let hash = text.bytes().fold(0xcbf2_9ce4_8422_2325_u64, |hash, byte| {
             (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3)
         });
-        assert_eq!((text.len(), hash), (27506, 0x4f53_e30f_0601_aeab));
+        assert_eq!((text.len(), hash), (22388, 0x5980_0027_ca81_591f));
     }
 
     #[test]

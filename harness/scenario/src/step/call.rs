@@ -17,7 +17,9 @@ use serde_json::Value;
 
 use super::error::NOT_IMPLEMENTED;
 use super::write::{Resend, write};
-use super::{ParsedStepBlock, Step, StepContext, StepError, StepSyntax, json_path, saved};
+use super::{
+    ParsedStepBlock, Step, StepContext, StepError, StepLimit, StepSyntax, json_path, saved,
+};
 use crate::failure_kind::StepFailureKind;
 use crate::grammar::{ArgumentSyntax, ArgumentType};
 use crate::mutex::lock;
@@ -255,10 +257,13 @@ async fn call_until_expected(
     };
     let is_read = call.method == "GET";
     let is_late = || lock(&last).is_some_and(|status| can_be_late(call, status));
-    let refused = call.status.is_none().then_some(REFUSED_WITHIN);
-    let outcome = match call.within.or(refused) {
-        Some(within) => {
-            let polled = context.wait_for_state(within, INTERVAL, &what, look).await;
+    let refused = call
+        .status
+        .is_none()
+        .then_some(StepLimit::Patience(REFUSED_WITHIN));
+    let outcome = match call.within.map(StepLimit::Stated).or(refused) {
+        Some(limit) => {
+            let polled = context.wait_for_state(limit, INTERVAL, &what, look).await;
             polled.map_err(|error| error.to_string())
         }
         None => match look().await {
@@ -269,7 +274,7 @@ async fn call_until_expected(
                     && !context.extra_time(READ_WITHIN, Instant::now()).is_zero() =>
             {
                 let polled = context
-                    .wait_for_state(READ_WITHIN, INTERVAL, &what, look)
+                    .wait_for_state(StepLimit::Patience(READ_WITHIN), INTERVAL, &what, look)
                     .await;
                 polled.map_err(|error| error.to_string())
             }

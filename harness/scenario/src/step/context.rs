@@ -104,6 +104,8 @@ pub(super) struct SharedState {
     pub has_common_breach: bool,
     /// Whether a step has waited in vain while the servers answered.
     pub has_stayed_wrong: bool,
+    /// How busy the machine was when a step missed a stated limit.
+    pub slowdown_when_late: Option<f64>,
     /// Whether a job with containers was submitted.
     pub has_containers: bool,
     /// Whether a job that names the socket of the Task API was submitted.

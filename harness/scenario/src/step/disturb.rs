@@ -7,7 +7,7 @@ use std::time::Duration;
 use futures::future::try_join_all;
 use rehearse_nomad::client::Api;
 use rehearse_nomad::client::types::AllocStub;
-use rehearse_nomad::poll::{self, PollOutcome};
+use rehearse_nomad::poll::PollOutcome;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -66,7 +66,7 @@ impl Disturbance {
             restarts.push(write(context, what, Resend::IfNotApplied, restart));
         }
         try_join_all(restarts).await?;
-        let run_again = || poll::eventually(within, INTERVAL, what, || self.look(context, &tasks));
+        let run_again = || context.wait(within, INTERVAL, what, || self.look(context, &tasks));
         run_again().await?;
         hold::wait(WATCHED).await?;
         Ok(run_again().await?)

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::reasons::with_reasons;
 use super::{
     AddedStep, ArgumentDependency, BlockLabelKind, ParsedStepBlock, Step, StepContext, StepError,
-    StepSyntax, agreement, fresh, hold,
+    StepLimit, StepSyntax, agreement, fresh, hold,
 };
 use crate::grammar::{ArgumentSyntax, ArgumentType};
 use crate::pick::AgentSelector;
@@ -22,14 +22,15 @@ const INTERVAL: Duration = Duration::from_millis(100);
 
 pub(super) const FORM: StepSyntax = StepSyntax {
     name: "expect",
-    about: "checks the cluster with a probe. Agents with an active fault are not asked, unless all servers have one: \
+    about: "waits until a probe is true, with [patience](#time-limits) unless a time is given. \
+            Agents with an active fault are not asked, unless all servers have one: \
             then those with a fault in the network between agents are asked",
     label: BlockLabelKind::Probe,
     args: &[
         ArgumentSyntax::optional(
             "within",
             ArgumentType::Duration,
-            "passes if it becomes true within this time",
+            "passes if it becomes true within this time, which a busy machine does not extend",
         ),
         ArgumentSyntax::optional(
             "throughout",
@@ -44,10 +45,10 @@ pub(super) const FORM: StepSyntax = StepSyntax {
         ArgumentSyntax::optional(
             "measured_as",
             ArgumentType::NewMeasure,
-            "with `within`: stores how long it took under this name",
+            "stores under this name how long it took to become true",
         ),
     ],
-    choice: ArgumentDependency::ExactlyOne(&["within", "throughout", "never"]),
+    choice: ArgumentDependency::AtMostOne(&["within", "throughout", "never"]),
     steps: false,
     example: r#"expect "leader" {
   within = "15s"
@@ -59,15 +60,32 @@ pub(super) const FORM: StepSyntax = StepSyntax {
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum When {
+    /// Before the step's patience ends.
+    Eventually,
     Within,
     Throughout,
     Never,
 }
 
 impl When {
+    pub(super) fn of(limit: StepLimit) -> Self {
+        match limit {
+            StepLimit::Stated(_) => Self::Within,
+            StepLimit::Patience(_) => Self::Eventually,
+        }
+    }
+
+    fn limit(self, time: Duration) -> StepLimit {
+        match self {
+            Self::Eventually => StepLimit::Patience(time),
+            Self::Within | Self::Throughout | Self::Never => StepLimit::Stated(time),
+        }
+    }
+
     pub(super) fn describe(self, that: &dyn Probe, time: Duration) -> String {
         let seconds = super::seconds::rounded(time);
         match self {
+            Self::Eventually => format!("expect {that}"),
             Self::Within => format!("expect {that} within {seconds} s"),
             Self::Throughout => format!("expect {that} for {seconds} s"),
             Self::Never => format!("expect never {that} for {seconds} s"),
@@ -78,15 +96,17 @@ impl When {
 fn build(statement: ParsedStepBlock) -> Step {
     let (that, args) = (statement.probe(), &statement.args);
     let measured_as = args.opt_text("measured_as");
-    let (when, time) = match (args.opt_duration("within"), args.opt_duration("never")) {
-        (Some(time), _) => (When::Within, time),
-        (_, Some(time)) => (When::Never, time),
-        _ => (When::Throughout, args.duration("throughout")),
+    let times = ["within", "throughout", "never"].map(|name| args.opt_duration(name));
+    let (when, time) = match times {
+        [Some(time), _, _] => (When::Within, time),
+        [_, Some(time), _] => (When::Throughout, time),
+        [_, _, Some(time)] => (When::Never, time),
+        _ => (When::Eventually, that.get().patience()),
     };
     match (that.get().released().cloned(), when) {
-        (Some(that), When::Within) => Step::Expect {
+        (Some(that), When::Eventually | When::Within) => Step::Expect {
             that,
-            within: time,
+            limit: when.limit(time),
             measured_as,
         },
         (Some(that), When::Never) => Step::Never {
@@ -139,19 +159,19 @@ pub(super) async fn run_added(
         *on = AgentSelector::Named(context.pick(on).await?);
     }
     let outcome = match when {
-        When::Within => {
-            let outcome = run(context, that.get(), time, measured_as).await;
-            // The servers have shown a wrong state, and it has had all the time that the load asks for.
-            let is_wrong = outcome.is_err() && !context.violations().latest.is_empty();
-            context.lock().has_stayed_wrong |= is_wrong;
+        When::Eventually | When::Within => {
+            let (limit, start) = (when.limit(time), Instant::now());
+            let outcome = run(context, that.get(), limit, measured_as).await;
+            if outcome.is_err() && !context.violations().latest.is_empty() {
+                context.record_wrong_state(limit, start);
+            }
             outcome
         }
         When::Throughout => hold::throughout(context, that.get(), time).await,
         When::Never => hold::never(context, that.get(), time).await,
     };
 
-    if let (AnyProbe::Settled(_), When::Within | When::Throughout, Ok(_)) = (&that, when, &outcome)
-    {
+    if matches!(that, AnyProbe::Settled(_)) && when != When::Never && outcome.is_ok() {
         let waits = std::mem::take(&mut context.violations().accepted_waits);
         for wait in waits {
             let text = format!("\"expect {}\" has passed, but {wait}", that.get());
@@ -164,7 +184,7 @@ pub(super) async fn run_added(
 pub(super) async fn run(
     context: &StepContext<'_>,
     that: &dyn Probe,
-    within: Duration,
+    limit: StepLimit,
     measured_as: Option<&str>,
 ) -> Result<String, StepError> {
     let what = that.to_string();
@@ -175,14 +195,14 @@ pub(super) async fn run(
         .map_or(INTERVAL, interval)
         .max(that.interval_min())
         .max(context.inputs.pause_between_looks());
-    let wait = context.wait_for_state(within, interval, &what, || {
+    let wait = context.wait_for_state(limit, interval, &what, || {
         Box::pin(fresh::look_with_evidence(context, that, &agents))
     });
     let answer = match wait.await {
         Ok(answer) => answer,
         Err(error) => return Err(with_reasons(context, error.into(), that, &agents).await),
     };
-    let seen = fresh::confirm(context, that, &agents, answer, start + within).await?;
+    let seen = fresh::confirm(context, that, &agents, answer, start + limit.time()).await?;
     if let Some(name) = measured_as {
         let measure = Measure::new(name, millis(start.elapsed()));
         context.lock().measures.push(measure);

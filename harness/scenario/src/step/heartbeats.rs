@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use futures::future::join_all;
 use rehearse_nomad::directory::AgentWithApi;
-use rehearse_nomad::poll::{self, PollOutcome};
+use rehearse_nomad::poll::PollOutcome;
 
 use super::{Step, StepContext, StepError, StepSyntax};
 
@@ -31,22 +31,23 @@ pub(super) async fn run(context: &StepContext<'_>) -> Result<String, StepError> 
     let clients = context.untouched();
     let within = context.allowed(context.scale_of_limits().allowed(WITHIN));
     let what = "a heartbeat from every client";
-    let silent = poll::eventually(within, INTERVAL, what, || async {
-        let ages = join_all(clients.clients().map(last_heartbeat)).await;
-        let mut silent = Vec::new();
-        for (name, age) in ages {
-            match age {
-                Ok(Some(age)) if age < start.elapsed() => {}
-                Ok(_) => return PollOutcome::NotYet(format!("`{name}` has not sent one yet")),
-                Err(why) if start.elapsed() < context.allowed(time_scale.exact(LONGEST)) => {
-                    return PollOutcome::NotYet(format!("`{name}` cannot be asked: {why}"));
+    let silent = context
+        .wait(within, INTERVAL, what, || async {
+            let ages = join_all(clients.clients().map(last_heartbeat)).await;
+            let mut silent = Vec::new();
+            for (name, age) in ages {
+                match age {
+                    Ok(Some(age)) if age < start.elapsed() => {}
+                    Ok(_) => return PollOutcome::NotYet(format!("`{name}` has not sent one yet")),
+                    Err(why) if start.elapsed() < context.allowed(time_scale.exact(LONGEST)) => {
+                        return PollOutcome::NotYet(format!("`{name}` cannot be asked: {why}"));
+                    }
+                    Err(_) => silent.push(format!("`{name}`")),
                 }
-                Err(_) => silent.push(format!("`{name}`")),
             }
-        }
-        PollOutcome::Done(silent)
-    })
-    .await?;
+            PollOutcome::Done(silent)
+        })
+        .await?;
     Ok(if silent.is_empty() {
         "every client has sent one".to_owned()
     } else {

@@ -2,7 +2,8 @@
 //! script. Running it changes the [`StepContext`].
 //!
 //! - `fresh.rs` decides which evidence counts for a pass, and `last_check.rs` checks the agents after the last step.
-//! - `wait.rs` adds time on a busy machine, and `crate::failure_kind` says what load can explain.
+//! - `limit.rs` has the two kinds of time limit, `wait.rs` what a busy machine does to them, and
+//!   `crate::failure_kind` says what load can explain.
 //! - `reasons.rs` adds Nomad's explanation to the failure of any probe.
 //! - `jobs.rs` gives a step the agents of its job's namespace. A new step that names a job needs a line in its
 //!   `job_mut`.
@@ -42,6 +43,7 @@ mod jobs;
 pub mod journal;
 mod json_path;
 pub(crate) mod last_check;
+mod limit;
 mod measure;
 mod membership;
 mod operator;
@@ -112,6 +114,7 @@ pub(crate) use inject::inject_and_check;
 pub use jobs::JobToRemove;
 pub(crate) use jobs::{JobLifetime, RunJob};
 pub use json_path::check_path;
+pub use limit::StepLimit;
 pub use options::StepOptions;
 pub(crate) use output_marks::OutputMark;
 pub(crate) use panic::has_panicked_natively;
@@ -184,17 +187,17 @@ steps! {
     Expect {
         /// The condition.
         that: Condition,
-        /// The time limit.
-        #[serde(with = "seconds")]
-        within: Duration,
+        /// How long to wait.
+        #[serde(flatten)]
+        limit: StepLimit,
         /// The name of the measurement of how long it took, if it is stored.
         #[serde(skip_serializing_if = "Option::is_none", default)]
         measured_as: Option<String>,
     } as expect::FORM,
     needs: that.needs(),
     jobs: that.jobs(),
-    does: expect::run(context, that, *within, measured_as.as_deref()).await,
-    says: f.write_str(&When::Within.describe(that, *within));
+    does: expect::run(context, that, *limit, measured_as.as_deref()).await,
+    says: f.write_str(&When::of(*limit).describe(that, limit.time()));
 
     /// Waits for some time. If there is a condition, it must be true all the time.
     Hold {
@@ -369,7 +372,7 @@ steps! {
     PromoteWhenHealthy {
         /// The job.
         job: String,
-        /// The time limit.
+        /// How long to wait on a calm machine.
         #[serde(with = "seconds")]
         within: Duration,
     },

@@ -78,6 +78,7 @@ impl Step {
         }
 
         context.record_changes_of(self.plain()).boxed().await;
+        let start = std::time::Instant::now();
         let running = async {
             let running = Box::pin(self.run_guarded(context, place));
             match context.job_of(self) {
@@ -90,6 +91,9 @@ impl Step {
         } else {
             running.await
         };
+        if matches!(outcome, Err(StepError::Failed { timed: true, .. })) {
+            context.record_lateness(self, start);
+        }
         context.note_effect_on_jobs(self.plain());
         if outcome.is_ok() {
             context.settle_submissions(self.plain());

@@ -4,7 +4,7 @@ use std::fmt;
 use std::time::Duration;
 
 use rehearse_nomad::client::types::AllocStub;
-use rehearse_nomad::poll::{self, PollOutcome};
+use rehearse_nomad::poll::PollOutcome;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -48,8 +48,9 @@ impl PoststopCheck {
             .await?;
         }
         let within = context.allowed(self.within);
-        let seen =
-            poll::eventually(within, INTERVAL, what, || self.look(context, &stopped)).await?;
+        let seen = context
+            .wait(within, INTERVAL, what, || self.look(context, &stopped))
+            .await?;
         // Nomad replaces an allocation of a system job only with the next evaluation.
         write(context, what, Resend::Always, |api| async move {
             api.evaluate_job(job).await

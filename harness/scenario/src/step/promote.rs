@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use rehearse_nomad::client::types::Deployment;
 use rehearse_nomad::directory::AgentDirectory;
-use rehearse_nomad::poll::{self, PollOutcome};
+use rehearse_nomad::poll::PollOutcome;
 
 use super::options::{OPTIONAL, with_options};
 use super::write::{Resend, write};
@@ -65,10 +65,11 @@ pub(super) async fn when_healthy(
 ) -> Result<String, StepError> {
     let what = format!("healthy canaries of `{job}`");
     let agents = context.agents_to_ask(&what)?;
-    let has_canaries = poll::eventually(within, INTERVAL, &what, || {
-        current_deployment(&agents, job, look_at_canaries)
-    })
-    .await?;
+    let has_canaries = context
+        .wait(within, INTERVAL, &what, || {
+            current_deployment(&agents, job, look_at_canaries)
+        })
+        .await?;
     if has_canaries {
         run(context, job).await
     } else {

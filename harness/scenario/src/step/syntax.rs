@@ -63,8 +63,8 @@ pub enum BlockLabelKind {
 pub enum ArgumentDependency {
     /// None.
     Free,
-    /// Exactly one of these must be given.
-    ExactlyOne(&'static [&'static str]),
+    /// Only one of these may be given.
+    AtMostOne(&'static [&'static str]),
     /// At least one of these must be given.
     AtLeastOne(&'static [&'static str]),
 }

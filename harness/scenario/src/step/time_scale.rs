@@ -43,25 +43,24 @@ impl Step {
         match self {
             Self::Expect {
                 that: Condition::OwnJob { expected, .. },
-                within,
+                limit,
                 ..
             } => {
                 // The user's programs are no faster, so their grace is not shortened.
                 let lost = expected
                     .grace
                     .saturating_sub(of_limits.allowed(expected.grace));
-                *within = allowed(*within) + lost;
+                *limit = limit.map(allowed) + lost;
             }
-            Self::Expect { within, .. } | Self::PromoteWhenHealthy { within, .. } => {
-                *within = allowed(*within)
-            }
+            Self::Expect { limit, .. } => *limit = limit.map(allowed),
+            Self::PromoteWhenHealthy { within, .. } => *within = allowed(*within),
             Self::Hold { lasting, .. } | Self::Never { lasting, .. } => {
                 *lasting = scale.watched(*lasting);
             }
             Self::Cluster(cluster) => {
                 if let Some(AddedStep::Expect { when, time, .. }) = cluster.carried.as_deref_mut() {
                     *time = match when {
-                        When::Within => allowed(*time),
+                        When::Eventually | When::Within => allowed(*time),
                         When::Throughout | When::Never => scale.watched(*time),
                     };
                 }

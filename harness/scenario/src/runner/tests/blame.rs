@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde_json::json;
 
 use super::*;
-use crate::step::StepPosition;
+use crate::step::{StepLimit, StepPosition};
 
 fn submit_text(hcl: &str) -> Step {
     Step::Submit {
@@ -28,6 +28,14 @@ fn call(path: &str, token: TokenSent, status: u16) -> Step {
         check: BTreeMap::new(),
         within: None,
     })
+}
+
+fn wait_for(that: Condition, limit: StepLimit) -> Step {
+    Step::Expect {
+        that,
+        limit,
+        measured_as: None,
+    }
 }
 
 fn running(job: &str) -> Step {
@@ -65,7 +73,7 @@ async fn load_explains(steps: &[Step]) -> bool {
 async fn load_explains_a_time_that_is_too_long_but_not_one_that_is_too_short() {
     let measured = Step::Expect {
         that: Condition::Leader,
-        within: Duration::from_secs(10),
+        limit: StepLimit::Stated(Duration::from_secs(10)),
         measured_as: Some("leader_ms".into()),
     };
     let limit = |at_most, at_least| Step::Measure {
@@ -223,7 +231,10 @@ async fn a_busy_machine_changes_only_the_verdicts_that_it_can_explain() {
     for (step, verdict) in [
         (hold(1), Verdict::Passed),
         (
-            expect(Condition::Nodes { ready: Some(99) }, 1_000),
+            wait_for(
+                Condition::Nodes { ready: Some(99) },
+                StepLimit::Patience(Duration::from_secs(1)),
+            ),
             Verdict::Failed,
         ),
         (
@@ -252,16 +263,35 @@ async fn a_busy_machine_changes_only_the_verdicts_that_it_can_explain() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn only_a_busy_machine_gets_more_time_and_the_report_says_so() {
-    let all_vote = scenario(vec![expect(Condition::Voters { healthy: None }, 2_000)]);
-    for (load, verdict) in [
-        (HostProblems::calm(), Verdict::Failed),
-        (HostProblems::busy(), Verdict::Passed),
-    ] {
+async fn a_busy_machine_gets_more_patience_but_never_passes_a_limit_that_it_has_missed() {
+    let time = Duration::from_secs(2);
+    let cases = [
+        (
+            HostProblems::calm(),
+            StepLimit::Stated(time),
+            Verdict::Failed,
+        ),
+        (
+            HostProblems::calm(),
+            StepLimit::Patience(time),
+            Verdict::Failed,
+        ),
+        (
+            HostProblems::busy(),
+            StepLimit::Stated(time),
+            Verdict::Inconclusive,
+        ),
+        (
+            HostProblems::busy(),
+            StepLimit::Patience(time),
+            Verdict::Passed,
+        ),
+    ];
+    let runs = cases.map(|(load, limit, verdict)| async move {
         let target = fake(Defects::default()).await;
         let cluster = target.cluster.clone();
         let mut options = Options::with_seed(1);
-        // The server recovers only when the written limit is over.
+        // The server recovers only when the time is over.
         options.listener = Some(Box::new(move |event| match event.kind {
             TimelineEventKind::StepStarted => {
                 lock(&cluster).unaware = Some(AgentName::new(Role::Server, 3))
@@ -271,13 +301,49 @@ async fn only_a_busy_machine_gets_more_time_and_the_report_says_so() {
             }
             _ => {}
         }));
+        let all_vote = scenario(vec![wait_for(Condition::Voters { healthy: None }, limit)]);
         let report = run_under(load, &all_vote, &target, options).await;
-        assert_eq!(report.verdict, verdict, "{report:?}");
-        let is_told = report
-            .notes
-            .concat()
-            .contains("passed only because this machine was busy");
-        assert_eq!(is_told, verdict == Verdict::Passed, "{report:?}");
+        assert_eq!(report.verdict, verdict, "{limit:?}: {report:?}");
+    });
+    futures::future::join_all(runs).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn half_the_speed_excuses_a_missed_limit_and_nothing_else() {
+    let target = fake(Defects::default()).await;
+    let measure = |at_most, at_least| Step::Measure {
+        name: "leader_ms".into(),
+        at_most,
+        at_least,
+    };
+    let watch = Step::Hold {
+        that: Some(Condition::Nodes { ready: Some(99) }),
+        lasting: Duration::from_secs(1),
+    };
+    for (slowdown, step, is_excused) in [
+        (1.9, impossible(), false),
+        (2.0, impossible(), true),
+        (2.0, measure(Some(0.0), None), true),
+        (2.0, measure(None, Some(1e9)), false),
+        (2.0, watch, false),
+    ] {
+        let context = StepContext::without_run(&target);
+        context.load.add(slowdown);
+        let measured = Step::Expect {
+            that: Condition::Leader,
+            limit: StepLimit::Patience(Duration::from_millis(PATIENCE)),
+            measured_as: Some("leader_ms".into()),
+        };
+        measured
+            .play(&context, StepPosition::new(1, 2))
+            .await
+            .unwrap();
+        step.play(&context, StepPosition::new(2, 2))
+            .await
+            .unwrap_err();
+        let load = HostProblems::calm().or_busy(context.slowdown_when_late());
+        let has_excuse = load.busy.is_some() && !context.has_stayed_wrong();
+        assert_eq!(has_excuse, is_excused, "{slowdown}: {step}");
     }
 }
 

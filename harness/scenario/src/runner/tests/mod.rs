@@ -37,7 +37,7 @@ fn hold(millis: u64) -> Step {
 fn expect(that: Condition, millis: u64) -> Step {
     Step::Expect {
         that,
-        within: Duration::from_millis(millis),
+        limit: crate::step::StepLimit::Stated(Duration::from_millis(millis)),
         measured_as: None,
     }
 }

@@ -210,11 +210,7 @@ async fn if_every_server_has_a_fault_those_that_still_answer_are_asked() {
     let target = fake(Defects::default()).await;
     let with_all = |fault| {
         let mut steps: Vec<Step> = (1..=3).map(|server| inject(fault, server)).collect();
-        steps.push(Step::Expect {
-            that: Condition::Leader,
-            within: Duration::from_secs(5),
-            measured_as: None,
-        });
+        steps.push(expect(Condition::Leader, 5_000));
         steps
     };
     let report = run_on(&target, with_all(Fault::Isolate)).await;

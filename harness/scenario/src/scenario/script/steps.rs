@@ -198,14 +198,13 @@ impl Reader<'_> {
         let name = form.name;
         let message = match form.choice {
             ArgumentDependency::Free => return,
-            ArgumentDependency::ExactlyOne(names) => {
+            ArgumentDependency::AtMostOne(names) => {
                 let mut given = names.to_vec();
                 given.retain(|name| block.body.has_attribute(name));
-                match given.len() {
-                    1 => return,
-                    0 => format!("`{name}` takes one of {}", quoted_list(names)),
-                    _ => format!("`{name}` takes only one of {}", quoted_list(&given)),
+                if given.len() <= 1 {
+                    return;
                 }
+                format!("`{name}` takes only one of {}", quoted_list(&given))
             }
             ArgumentDependency::AtLeastOne(names) => {
                 if names.iter().any(|name| block.body.has_attribute(name)) {
@@ -331,8 +330,10 @@ impl Reader<'_> {
             self.add_problem(block.ident.span(), message);
         }
         let measured = block.body.get_attribute("measured_as");
-        if let Some(attribute) = measured.filter(|_| !statement.args.has("within")) {
-            self.add_problem(attribute.key.span(), "`measured_as` needs `within`");
+        let is_watching = statement.args.has("throughout") || statement.args.has("never");
+        if let Some(attribute) = measured.filter(|_| is_watching) {
+            let message = "`measured_as` does not work with `throughout` or `never`";
+            self.add_problem(attribute.key.span(), message);
         }
     }
 

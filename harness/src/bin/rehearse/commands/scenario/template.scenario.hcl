@@ -13,8 +13,7 @@ scenario "NAME" {
     job = builtin.whoami
   }
   expect "deployment" {
-    job    = "whoami"
-    within = "90s"
+    job = "whoami"
   }
 
   # Runs in the background until `stop`.
@@ -32,7 +31,6 @@ scenario "NAME" {
   }
   heal "kill" {}
   expect "voters" {
-    within      = "60s"
     measured_as = "voter_again_ms"
   }
 
