@@ -1,4 +1,4 @@
-# failed: but not since the variable
+# failed: but the output is older than the last change of `picky`
 # nightly
 
 scenario "task-output-old" {

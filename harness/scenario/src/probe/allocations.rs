@@ -75,9 +75,10 @@ pub(super) async fn evidence(
     job: &str,
     running: usize,
 ) -> Grounds {
-    let mut evidence = of_running(context, agents, job, OnStaleEvidence::Wait).await?;
+    let mut evidence = of_running(context, agents, job).await?;
     if running == 0 {
-        let all = agents
+        let all = crate::step::fresh::with_ended_tasks(context, agents)
+            .await
             .job_allocations(job)
             .await
             .map_err(|error| error.to_string())?;
@@ -89,7 +90,7 @@ pub(super) async fn evidence(
                 about: EvidenceSubject::Job(job.to_owned()),
                 time: None,
                 doubt: format!("`{}` is still stopping", alloc.name),
-                if_old: OnStaleEvidence::Warn,
+                if_old: OnStaleEvidence::WaitUnlessThroughout,
             });
         }
     }

@@ -1,5 +1,6 @@
 //! What a probe's answer rests on, and how old that is. `step/fresh.rs` decides whether it counts.
 
+use std::collections::BTreeSet;
 use std::time::{Duration, Instant, SystemTime};
 
 use futures::future::join_all;
@@ -36,8 +37,10 @@ pub(crate) enum OnStaleEvidence {
     WaitForHeartbeat,
     /// The step fails, because there will be no newer evidence.
     Fail,
-    /// The step passes with a warning. This is for released words that are documented to read old state.
-    Warn,
+    /// Like `Wait`, but `throughout` accepts it: that watches a state, whenever it began.
+    WaitUnlessThroughout,
+    /// The step passes with a warning, because this machine has no way to get newer evidence.
+    CannotAsk,
 }
 
 /// Something that the servers have heard or worked out earlier, and on which a probe's answer rests.
@@ -83,15 +86,32 @@ pub(super) async fn of_scheduler(agents: &AgentDirectory, job: &str) -> Grounds 
 }
 
 /// For an answer that counts a job's running allocations. One on a client with an active fault counts only if that client
-/// has sent a heartbeat since, and one of a service does not count on a node that is being drained.
+/// has sent a heartbeat since.
 pub(super) async fn of_running(
     context: &StepContext<'_>,
     agents: &AgentDirectory,
     job: &str,
-    if_old: OnStaleEvidence,
+) -> Grounds {
+    of_allocations(context, agents, job, &context.clients_out_of_contact()).await
+}
+
+/// For an answer that a job's instances have just given themselves, so that their clients need no contact.
+pub(super) async fn of_answering(
+    context: &StepContext<'_>,
+    agents: &AgentDirectory,
+    job: &str,
+) -> Grounds {
+    of_allocations(context, agents, job, &BTreeSet::new()).await
+}
+
+/// An allocation of a service does not count on a node that is being drained.
+async fn of_allocations(
+    context: &StepContext<'_>,
+    agents: &AgentDirectory,
+    job: &str,
+    out_of_contact: &BTreeSet<AgentName>,
 ) -> Grounds {
     let mut evidence = of_scheduler(agents, job).await?;
-    let out_of_contact = context.clients_out_of_contact();
     let drained = context.ledger.agents_with(|fault| fault == Fault::Drain);
     if out_of_contact.is_empty() && drained.is_empty() {
         return Ok(evidence);
@@ -114,13 +134,11 @@ pub(super) async fn of_running(
             about: EvidenceSubject::Agent(name.clone()),
             time: None,
             doubt: format!("`{}` is on `{name}`, which has an active fault", alloc.name),
-            if_old,
+            if_old: OnStaleEvidence::Wait,
         };
         if out_of_contact.contains(name) {
-            if if_old != OnStaleEvidence::Warn {
-                let heartbeat = of_heartbeat(context, client).await;
-                (part.time, part.if_old) = (heartbeat.time, heartbeat.if_old);
-            }
+            let heartbeat = of_heartbeat(context, client).await;
+            (part.time, part.if_old) = (heartbeat.time, heartbeat.if_old);
             evidence.push(part);
         } else if drained.contains(name) {
             let registered = agents.ask(|api| async move { api.job(job).await }).await;
@@ -147,15 +165,19 @@ pub(super) async fn of_heartbeats(
 
 async fn of_heartbeat(context: &StepContext<'_>, client: &AgentWithApi) -> ProbeEvidence {
     let (name, asked) = (&client.info.name, Instant::now());
-    if context.is_out_of_reach(name) {
+    let is_halted = context.ledger.is_halted(name);
+    let without_api = context
+        .ledger
+        .agents_with(|fault| fault == Fault::BlockHttp);
+    if !is_halted && (context.is_out_of_reach(name) || without_api.contains(name)) {
         return ProbeEvidence {
             about: EvidenceSubject::Node(name.clone()),
             time: None,
             doubt: format!("this machine cannot ask `{name}` for its last heartbeat"),
-            if_old: OnStaleEvidence::Warn,
+            if_old: OnStaleEvidence::CannotAsk,
         };
     }
-    let age = if context.ledger.is_halted(name) {
+    let age = if is_halted {
         Err("it does not run".to_owned())
     } else {
         last_heartbeat(client).await.1
@@ -220,17 +242,6 @@ async fn last_contact(
     let nanos = rehearse_hcl::duration::parse(age).ok();
     let age = nanos.and_then(|nanos| nanos.try_into().ok());
     Ok(age.and_then(|age| asked.checked_sub(Duration::from_nanos(age))))
-}
-
-/// For a word that counts an agent with an active fault until the servers notice that.
-pub(super) fn of_unnoticed_fault(agent: &AgentWithApi) -> ProbeEvidence {
-    let name = &agent.info.name;
-    ProbeEvidence {
-        about: EvidenceSubject::Agent(name.clone()),
-        time: None,
-        doubt: format!("the servers may not have noticed the fault of `{name}` yet"),
-        if_old: OnStaleEvidence::Warn,
-    }
 }
 
 #[cfg(test)]

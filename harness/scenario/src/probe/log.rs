@@ -19,7 +19,7 @@ use super::{AnyProbe, Probe};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::need::ClusterNeed;
 use crate::pick::AgentSelector;
-use crate::step::StepContext;
+use crate::step::{StepContext, fresh};
 
 pub(super) const LINES: usize = 10_000;
 
@@ -34,8 +34,8 @@ static TIME: LazyLock<Regex> = LazyLock::new(|| {
 pub(super) const WORD: Keyword<AnyProbe> = Keyword {
     name: "log",
     about: "one of these agents of real Nomad has the text in the last 10,000 lines of its log. The scenario gets a new \
-            cluster; on an existing one, older lines count, too. A line from before the agent's last change gives a \
-            warning",
+            cluster; on an existing one, older lines count, too. A line from before the agent's last change does \
+            not count, except for `throughout` and `never`",
     args: &[
         ArgumentSyntax::required("on", ArgumentType::Agents, "which agents"),
         ArgumentSyntax::required("contains", ArgumentType::Text, "the text"),
@@ -88,12 +88,12 @@ impl Probe for Log {
                 about: EvidenceSubject::Past(agent.clone()),
                 time: instant_of(time_at(&log, position)),
                 doubt: format!("`{agent}` logged that before its last change"),
-                if_old: OnStaleEvidence::Warn,
+                if_old: OnStaleEvidence::WaitUnlessThroughout,
             });
         }
-        Ok(Vec::from_iter(
-            matches.into_iter().max_by_key(|found| found.time),
-        ))
+        Ok(Vec::from_iter(matches.into_iter().max_by_key(|found| {
+            (!fresh::is_outdated(context, found), found.time)
+        })))
     }
 
     fn jobs(&self) -> Vec<&str> {

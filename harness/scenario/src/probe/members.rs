@@ -1,15 +1,32 @@
 //! Checks which servers are alive in gossip, from each server's point of view.
 
+use std::time::Duration;
+
 use futures::future::join_all;
 use rehearse_nomad::client::types::{Member, Members};
 use rehearse_nomad::directory::{AgentDirectory, AgentWithApi};
 use rehearse_nomad::poll::PollOutcome;
 
 use super::Condition;
-use super::evidence::{Grounds, first_hand, of_unnoticed_fault};
+use super::evidence::{EvidenceSubject, Grounds, OnStaleEvidence, ProbeEvidence, first_hand};
+use crate::fault::Fault;
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::lists::joined;
 use crate::plural::counted;
+use crate::step::StepContext;
+
+/// The faults with which a server takes no part in gossip, although it may run.
+const END_GOSSIP: [Fault; 7] = [
+    Fault::Isolate,
+    Fault::Partition,
+    Fault::Detach,
+    Fault::Mute,
+    Fault::Deafen,
+    Fault::BlockGossip,
+    Fault::WrongGossipKey,
+];
+/// How long a server with a fault may take to answer.
+const ANSWER_WITHIN: Duration = Duration::from_secs(1);
 
 /// The syntax in scripts.
 pub const WORD: Keyword<Condition> = Keyword {
@@ -71,15 +88,48 @@ pub(super) async fn check_each_view(
     }
 }
 
-/// Returns the servers with a fault that count as alive.
-pub(super) async fn evidence(agents: &AgentDirectory) -> Grounds {
+/// Returns the servers that count as alive only because the others have not noticed their fault yet.
+pub(super) async fn evidence(context: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
     let faulty = agents.left_out();
     if faulty.servers().next().is_none() {
         return first_hand();
     }
-    let alive = alive(agents).await?;
-    let counted = alive.iter().filter_map(|member| server_of(&faulty, member));
-    Ok(counted.map(of_unnoticed_fault).collect())
+
+    let mut evidence = Vec::new();
+    for member in alive(agents).await? {
+        if let Some(server) = server_of(&faulty, &member)
+            && has_left_gossip(context, server).await
+        {
+            let name = &server.info.name;
+            evidence.push(ProbeEvidence {
+                about: EvidenceSubject::Agent(name.clone()),
+                time: None,
+                doubt: format!("the servers have not noticed the fault of `{name}` yet"),
+                if_old: OnStaleEvidence::Wait,
+            });
+        }
+    }
+    Ok(evidence)
+}
+
+async fn has_left_gossip(context: &StepContext<'_>, server: &AgentWithApi) -> bool {
+    let (name, faults) = (&server.info.name, &context.ledger);
+    let cut_off = faults.agents_with(|fault| fault.is_one_of(&END_GOSSIP));
+    if faults.is_halted(name) || cut_off.contains(name) {
+        return true;
+    }
+    if !faults
+        .agents_with(|fault| fault.0.takes_down)
+        .contains(name)
+    {
+        return false;
+    }
+
+    // Any response shows that it runs, also one with a wrong certificate.
+    let api = server.api.timeout(context.allowed(ANSWER_WITHIN));
+    api.members().await.is_err_and(|error| {
+        error.status().is_none() && !error.is_tls_refusal() && error.certificate_problem().is_none()
+    })
 }
 
 /// Returns the servers of this region that count as alive.

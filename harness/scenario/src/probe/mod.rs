@@ -44,7 +44,7 @@ use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::Capability;
 use serde::{Deserialize, Serialize};
 
-use self::evidence::{Grounds, OnStaleEvidence, first_hand, of_running, of_scheduler};
+use self::evidence::{Grounds, first_hand, of_answering, of_running, of_scheduler};
 use crate::grammar::Keyword;
 use crate::job::{ExpectedAllocations, OwnService, ServiceEndpoint};
 use crate::need::ClusterNeed;
@@ -149,7 +149,7 @@ probes! {
         alive: Option<usize>,
     } by members,
     looks: members::look(agents, or_all_agents(*alive, agents, Role::Server)).await,
-    rests_on: members::evidence(agents).await,
+    rests_on: members::evidence(context, agents).await,
     says: write!(f, "{} alive in gossip", counted_or_all(*alive, "server"));
 
     /// Each server sees this many different versions among the servers that are alive.
@@ -257,7 +257,7 @@ probes! {
     } by canaries,
     job: job,
     looks: canaries::look(agents, job, *healthy).await,
-    rests_on: of_running(context, agents, job, OnStaleEvidence::Wait).await,
+    rests_on: of_running(context, agents, job).await,
     says: write!(f, "{} of `{job}` waiting", canaries::healthy_in_words(*healthy));
 
     /// The job has this version.
@@ -285,7 +285,7 @@ probes! {
     } by service,
     job: job,
     looks: service::look(agents, job, port, *instances, version.as_deref()).await,
-    rests_on: of_running(context, agents, job, OnStaleEvidence::Warn).await,
+    rests_on: of_answering(context, agents, job).await,
     says: match version {
         Some(version) => write!(f, "{} of `{job}` answering as version `{version}`", counted(*instances, "instance")),
         None => write!(f, "{} of `{job}` answering", counted(*instances, "instance")),
@@ -351,7 +351,7 @@ probes! {
     } by consul_services,
     job: job,
     looks: consul_services::look(agents, job).await,
-    rests_on: of_running(context, agents, job, OnStaleEvidence::Wait).await,
+    rests_on: of_running(context, agents, job).await,
     says: write!(f, "exactly the running instances of `{job}` healthy in Consul");
 
     /// All instances of a job of the user run, and their services answer. It cannot be written in scripts.

@@ -5,7 +5,7 @@ use rehearse_nomad::directory::{AgentDirectory, AgentWithApi};
 use rehearse_nomad::poll::PollOutcome;
 
 use super::Condition;
-use super::evidence::{Grounds, of_heartbeats, of_unnoticed_fault};
+use super::evidence::{Grounds, of_heartbeats};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::lists::joined_if_any;
 use crate::plural::counted;
@@ -16,7 +16,7 @@ use crate::step::StepContext;
 pub const WORD: Keyword<Condition> = Keyword {
     name: "nodes",
     about: "exactly this many nodes are ready and eligible for work. After a fault, a restart or a restore, each of their \
-            clients without an active fault must also send a heartbeat. It may come up to 50 s later than `within` or \
+            clients must also send a heartbeat. It may come up to 50 s later than `within` or \
             `throughout`, because a client sends one only every 10 to 20 s",
     args: &[ArgumentSyntax::optional(
         "ready",
@@ -64,10 +64,9 @@ pub(super) async fn evidence(context: &StepContext<'_>, agents: &AgentDirectory)
     let mut nodes = nodes.map_err(|error| error.to_string())?;
     nodes.retain(is_ready);
     let counts = |client: &&AgentWithApi| nodes.iter().any(|node| is_node_of(node, client));
-    let mut evidence = of_heartbeats(context, agents.clients().filter(counts).collect()).await;
     let faulty = agents.left_out();
-    evidence.extend(faulty.clients().filter(counts).map(of_unnoticed_fault));
-    Ok(evidence)
+    let clients = agents.clients().chain(faulty.clients()).filter(counts);
+    Ok(of_heartbeats(context, clients.collect()).await)
 }
 
 fn is_ready(node: &NodeStub) -> bool {

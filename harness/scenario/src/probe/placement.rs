@@ -9,7 +9,7 @@ use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::Capability;
 use serde::{Deserialize, Serialize};
 
-use super::evidence::{Grounds, OnStaleEvidence, of_running};
+use super::evidence::{Grounds, of_running};
 use super::look::{answer, done_if};
 use super::nodes::is_node_of;
 use super::{AnyProbe, Probe};
@@ -96,7 +96,7 @@ impl Probe for Placement {
     }
 
     async fn evidence(&self, context: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
-        of_running(context, agents, &self.job, OnStaleEvidence::Wait).await
+        of_running(context, agents, &self.job).await
     }
 
     fn jobs(&self) -> Vec<&str> {

@@ -18,8 +18,8 @@ use crate::step::StepContext;
 pub const WORD: Keyword<Condition> = Keyword {
     name: "same_allocations",
     about: "the first allocations of a job's newest version still run: none was stopped, replaced or \
-            restarted. If the last change was a `submit` that has replaced allocations, it warns. It fails if that \
-            version had only other affinities, spreads or counts",
+            restarted. If the last change was a `submit` that has replaced allocations, only `throughout` can \
+            pass, and only if that version had more than other affinities, spreads or counts",
     args: &[
         ArgumentSyntax::required("job", ArgumentType::Job, "the job"),
         ArgumentSyntax::required("running", ArgumentType::Count, "how many"),
@@ -51,13 +51,13 @@ pub async fn look(
 }
 
 /// If the last change was a new version of the job, the allocations of that version do not show that it has kept the
-/// earlier ones. Scripts also use this word to watch a version that was meant to replace them.
+/// earlier ones. Scripts also use this word with `throughout` to watch a version that was meant to replace them.
 pub(super) async fn evidence(
     context: &StepContext<'_>,
     agents: &AgentDirectory,
     job: &str,
 ) -> Grounds {
-    let mut evidence = of_running(context, agents, job, OnStaleEvidence::Wait).await?;
+    let mut evidence = of_running(context, agents, job).await?;
     let Some(update) = context.update_as_last_change(job) else {
         return Ok(evidence);
     };
@@ -68,7 +68,7 @@ pub(super) async fn evidence(
             time: None,
             doubt: format!("the last `submit` has replaced `{name}`"),
             if_old: if update.asks_for_new_tasks {
-                OnStaleEvidence::Warn
+                OnStaleEvidence::WaitUnlessThroughout
             } else {
                 OnStaleEvidence::Fail
             },

@@ -25,7 +25,8 @@ const JOB: ArgumentSyntax = ArgumentSyntax::required("job", ArgumentType::Job, "
 
 pub(super) const EVENT: Keyword<Condition> = Keyword {
     name: "task_event",
-    about: "a task of the job has had such an event, at any time. Nomad keeps the last ten of each task",
+    about: "a task of the job has had such an event since the last change of the job or its client; for `throughout` \
+            and `never`, at any time. Nomad keeps the last ten of each task",
     args: &[
         JOB,
         ArgumentSyntax::required(
@@ -57,7 +58,8 @@ pub(super) const FAILED: Keyword<Condition> = Keyword {
 
 pub(super) const OUTPUT: Keyword<Condition> = Keyword {
     name: "task_output",
-    about: "a task of the job has written this text, to standard output or standard error",
+    about: "a task of the job has written this text, to standard output or standard error, since the last change of \
+            the job or its client; for `throughout` and `never`, at any time",
     args: &[
         JOB,
         ArgumentSyntax::required("contains", ArgumentType::Text, "the text"),
@@ -121,7 +123,7 @@ pub(super) async fn failed(agents: &AgentDirectory, job: &str, count: usize) -> 
 pub(super) async fn output(agents: &AgentDirectory, job: &str, contains: &str) -> Seen {
     let all = agents.job_allocations(job).await?;
     Ok(
-        match newest_with_output(agents, &all, contains, None).await {
+        match newest_with_output(agents, &all, contains, &[]).await {
             Ok(Some(alloc)) => PollOutcome::Done(format!("`{}` has written it", alloc.name)),
             Ok(None) => PollOutcome::NotYet("no task has written it".to_owned()),
             Err(error) => PollOutcome::Silent(error.to_string()),
@@ -129,18 +131,19 @@ pub(super) async fn output(agents: &AgentDirectory, job: &str, contains: &str) -
     )
 }
 
-/// Returns the newest allocation in which a task has written a text, after the mark if there is one.
+/// Returns the newest allocation in which a task has written a text, after the last of these marks that is about it.
 /// An error counts only if there is none.
 async fn newest_with_output<'a>(
     agents: &AgentDirectory,
     all: &'a [AllocStub],
     contains: &str,
-    mark: Option<&OutputMark>,
+    marks: &[OutputMark],
 ) -> Result<Option<&'a AllocStub>, ApiError> {
     let mut newest_first = Vec::from_iter(all);
     newest_first.sort_by_key(|alloc| Reverse(alloc.create_index));
     let mut outcome = Ok(None);
     for alloc in newest_first {
+        let mark = OutputMark::last_of(marks, alloc);
         for task in alloc.task_states.keys() {
             for stream in [Stream::Stdout, Stream::Stderr] {
                 let Some(start) = mark.map_or(Some(0), |mark| mark.length(&alloc.id, task, stream))
@@ -206,20 +209,25 @@ pub(super) async fn evidence_of_output(
 ) -> Grounds {
     let all = agents.job_allocations(job).await;
     let all = all.map_err(|error| error.to_string())?;
-    let mark = context.output_mark(job);
-    if let Some(mark) = &mark
-        && let Ok(Some(alloc)) = newest_with_output(agents, &all, contains, Some(mark)).await
-    {
-        return Ok(of_the_past(alloc, Some(mark.at), "the output may be"));
+    let marks = context.output_marks(job);
+    let time_of = |alloc| match OutputMark::last_of(&marks, alloc) {
+        Some(mark) => Some(mark.at),
+        None => at_nanos(alloc.create_time),
+    };
+    if let Ok(Some(alloc)) = newest_with_output(agents, &all, contains, &marks).await {
+        return Ok(of_the_past(alloc, time_of(alloc), "the output is"));
     }
-    let alloc = newest_with_output(agents, &all, contains, None).await;
+
+    let alloc = newest_with_output(agents, &all, contains, &[]).await;
     let alloc = alloc.map_err(|error| error.to_string())?;
     let alloc = alloc.ok_or("the output is no longer there")?;
-    let mut evidence = of_the_past(alloc, at_nanos(alloc.create_time), "the output may be");
-    if mark.is_some_and(|mark| mark.is_new_configuration) {
-        let of_job = &mut evidence[0];
-        of_job.doubt = format!("not since the variable of `{job}` was written");
-        of_job.if_old = OnStaleEvidence::Wait;
+    let created = at_nanos(alloc.create_time);
+    if !OutputMark::last_of(&marks, alloc).is_some_and(|mark| mark.has_missed(alloc)) {
+        return Ok(of_the_past(alloc, created, "the output is"));
+    }
+    let mut evidence = of_the_past(alloc, created, "the output may be");
+    for part in &mut evidence {
+        part.if_old = OnStaleEvidence::CannotAsk;
     }
     Ok(evidence)
 }
@@ -236,7 +244,7 @@ fn of_the_past(alloc: &AllocStub, time: Option<Instant>, subject: &str) -> Vec<P
         about,
         time,
         doubt: format!("{subject} older than the last change of `{name}`"),
-        if_old: OnStaleEvidence::Warn,
+        if_old: OnStaleEvidence::WaitUnlessThroughout,
     };
     vec![
         evidence(EvidenceSubject::Job(job.clone()), job),
@@ -257,7 +265,7 @@ pub(super) async fn evidence_of_registered(
     let agents = fresh::with_ended_tasks(context, agents).await;
     let mut evidence = Vec::new();
     for job in jobs {
-        evidence.extend(of_running(context, &agents, job, OnStaleEvidence::Wait).await?);
+        evidence.extend(of_running(context, &agents, job).await?);
         let all = agents.job_allocations(job).await;
         for alloc in all.map_err(|error| error.to_string())? {
             let client = EvidenceSubject::Agent(AgentName(alloc.node_name.clone()));

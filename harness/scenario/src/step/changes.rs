@@ -80,16 +80,15 @@ impl StepContext<'_> {
         );
         if changes_jobs {
             for job in step.jobs() {
-                let is_new_configuration = matches!(step, Step::PutVariable { .. });
-                self.record_change_of(&job, is_new_configuration).await;
+                self.record_change_of(&job).await;
             }
         }
     }
 
-    pub(super) async fn record_change_of(&self, job: &str, is_new_configuration: bool) {
+    pub(super) async fn record_change_of(&self, job: &str) {
         let name = self.job_name(job);
         self.lock().changes.of_jobs.insert(name, Instant::now());
-        self.mark_output(job, is_new_configuration).boxed().await;
+        self.mark_output(job).boxed().await;
     }
 
     /// Records what a step that has passed says about the leader.

@@ -193,6 +193,7 @@ async fn write_settings(
             context
                 .ledger
                 .record_change(agent, "its change of settings");
+            Box::pin(context.mark_outputs_on(agent)).await;
             changed.push(agent.clone());
         }
     }

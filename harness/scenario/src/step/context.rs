@@ -90,7 +90,7 @@ pub(super) struct SharedState {
     pub has_run_command: bool,
     /// The jobs whose output a step searches, as the steps name them.
     pub searched_outputs: BTreeSet<String>,
-    pub output_marks: BTreeMap<JobName, super::OutputMark>,
+    pub output_marks: BTreeMap<JobName, Vec<super::OutputMark>>,
     pub has_excused_step: bool,
     /// The state before an upgrade.
     pub before: Option<super::upgrade_check::StateBeforeUpgrade>,
@@ -247,6 +247,7 @@ impl<'t> StepContext<'t> {
         self.ledger
             .end_faults(agent, AgentChange::Inject(fault), &format!("`{word}`"));
         self.ledger.add(fault, agent);
+        self.mark_outputs_on(agent).boxed().await;
         if fault.can_end_contact() {
             self.ledger.disturb(agent);
         }

@@ -24,7 +24,10 @@ const INTERVAL: Duration = Duration::from_millis(100);
 /// A probe's answer that its condition is true, with those parts of its evidence that are too old.
 pub(super) struct ResultWithStaleEvidence {
     seen: String,
+    /// What keeps the step from passing.
     outdated: Vec<ProbeEvidence>,
+    /// What the step passes with, and warns of.
+    tolerated: Vec<ProbeEvidence>,
 }
 
 impl ResultWithStaleEvidence {
@@ -33,14 +36,16 @@ impl ResultWithStaleEvidence {
     }
 
     fn lacks_evidence(&self) -> bool {
-        self.outdated
-            .iter()
-            .any(|old| old.if_old != OnStaleEvidence::Warn)
+        !self.outdated.is_empty()
+    }
+
+    fn doubts(&self) -> String {
+        let all = self.outdated.iter().chain(&self.tolerated);
+        joined(all.map(|old| &old.doubt))
     }
 
     fn with_doubts(&self) -> String {
-        let doubts = joined(self.outdated.iter().map(|old| &old.doubt));
-        format!("{}, but {doubts}", self.seen)
+        format!("{}, but {}", self.seen, self.doubts())
     }
 }
 
@@ -73,7 +78,7 @@ pub(crate) async fn with_ended_tasks(
     agents.with_ended_tasks(ends)
 }
 
-fn is_outdated(context: &StepContext<'_>, evidence: &ProbeEvidence) -> bool {
+pub(crate) fn is_outdated(context: &StepContext<'_>, evidence: &ProbeEvidence) -> bool {
     evidence.time.is_none() || evidence.time < context.last_change_of(&evidence.about)
 }
 
@@ -84,7 +89,10 @@ pub(super) async fn look_with_evidence(
     agents: &AgentDirectory,
 ) -> PollOutcome<ResultWithStaleEvidence> {
     match answer(context, that, agents, When::Within).await {
-        PollOutcome::Done(answer) if answer.has(OnStaleEvidence::Wait) => {
+        PollOutcome::Done(answer)
+            if answer.has(OnStaleEvidence::Wait)
+                || answer.has(OnStaleEvidence::WaitUnlessThroughout) =>
+        {
             PollOutcome::NotYet(answer.with_doubts())
         }
         other => other,
@@ -108,7 +116,7 @@ async fn answer(
     // The answer itself must not be older than the evidence that it counts.
     if evidence
         .iter()
-        .any(|part| part.if_old != OnStaleEvidence::Warn)
+        .any(|part| part.if_old != OnStaleEvidence::CannotAsk)
     {
         seen = match true_or_not(that.look(context, agents).await) {
             Ok(seen) => seen,
@@ -116,24 +124,31 @@ async fn answer(
         };
     }
     evidence.retain(|part| is_outdated(context, part));
-    if when == When::Throughout {
-        // Scripts ask like this for how long the servers keep an agent that is gone.
-        let faulty = context.ledger.touched();
-        for old in &mut evidence {
-            if matches!(&old.about, EvidenceSubject::Agent(name) | EvidenceSubject::Node(name) if faulty.contains(name))
-            {
-                old.if_old = OnStaleEvidence::Warn;
-            }
-        }
-    }
+    let (tolerated, outdated) = evidence
+        .into_iter()
+        .partition(|old| is_tolerated(context, old, when));
     let answer = ResultWithStaleEvidence {
         seen,
-        outdated: evidence,
+        outdated,
+        tolerated,
     };
     if answer.has(OnStaleEvidence::Fail) {
         return PollOutcome::Never(answer.with_doubts());
     }
     PollOutcome::Done(answer)
+}
+
+fn is_tolerated(context: &StepContext<'_>, old: &ProbeEvidence, when: When) -> bool {
+    if old.if_old == OnStaleEvidence::CannotAsk {
+        return true;
+    }
+    if when != When::Throughout {
+        return false;
+    }
+    // Scripts ask like this for how long the servers keep an agent that is gone.
+    let faulty = context.ledger.touched();
+    old.if_old == OnStaleEvidence::WaitUnlessThroughout
+        || matches!(&old.about, EvidenceSubject::Agent(name) | EvidenceSubject::Node(name) if faulty.contains(name))
 }
 
 fn true_or_not<T>(look: PollOutcome<String>) -> Result<String, PollOutcome<T>> {
@@ -210,10 +225,10 @@ fn warn_of_old_state(
     that: &dyn Probe,
     answer: ResultWithStaleEvidence,
 ) -> String {
-    if answer.outdated.is_empty() {
+    if answer.tolerated.is_empty() {
         return answer.seen;
     }
-    let doubts = joined(answer.outdated.iter().map(|old| &old.doubt));
+    let doubts = answer.doubts();
     context.add_finding(
         RunFindingKind::Warning.with(format!("\"expect {that}\" has passed, but {doubts}")),
     );

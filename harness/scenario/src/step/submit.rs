@@ -155,7 +155,7 @@ async fn send(
     if let Err(error) = claim(context, api, id).await? {
         return Ok(Err(error));
     }
-    context.record_change_of(id, false).await;
+    context.record_change_of(id).await;
     context.lock().has_containers |= crate::job::adapt::has_containers(job);
     context.lock().uses_task_api |= names_task_api(job);
     let body = json!({ "Job": job, "Submission": submission });

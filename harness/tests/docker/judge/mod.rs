@@ -46,8 +46,6 @@ enum Engines {
 #[derive(Clone, Copy, Debug)]
 enum Row {
     Probe(&'static str, &'static str),
-    /// A probe that is documented to read old state. It may pass, but must then name its doubt.
-    OldState(&'static str, &'static str),
     Measurement(&'static str, &'static str),
     /// A workload, which must report a violation.
     Invariant(&'static str),
@@ -55,17 +53,14 @@ enum Row {
 
 impl Row {
     fn word(self) -> &'static str {
-        let (Self::Probe(word, _)
-        | Self::OldState(word, _)
-        | Self::Measurement(word, _)
-        | Self::Invariant(word)) = self;
+        let (Self::Probe(word, _) | Self::Measurement(word, _) | Self::Invariant(word)) = self;
         word
     }
 
     /// Returns its step. A probe gets this much time.
     fn text(self, within: &str) -> String {
         let text = match self {
-            Self::Probe(word, args) | Self::OldState(word, args) => {
+            Self::Probe(word, args) => {
                 format!("expect \"{word}\" {{, {args}, within = \"{within}\", }}")
             }
             Self::Measurement(word, args) => format!("measure \"{word}\" {{ {args} }}"),
@@ -215,7 +210,7 @@ async fn wrong_rows(
         play(scene, step).await?;
     }
     for (row, step) in situation.rows.iter().zip(&patient) {
-        if matches!(row, Row::Probe(..) | Row::OldState(..)) {
+        if matches!(row, Row::Probe(..)) {
             let seen = play(scene, step).await?;
             assert!(!has_doubt(&seen), "{row:?} is not true at first: {seen}");
         }
@@ -246,7 +241,6 @@ fn is_right(
 ) -> bool {
     match (row, answer) {
         (Row::Invariant(workload), _) => !outcomes[workload].breaches.is_empty(),
-        (Row::OldState(..), Ok(seen)) => has_doubt(seen),
         (_, Ok(_) | Err(StepError::Inconclusive { .. })) => false,
         (_, Err(StepError::Failed { .. })) => true,
     }

@@ -1,6 +1,6 @@
 //! The situations in which a word of the scenario language must not pass.
 
-use super::Row::{Invariant, Measurement, OldState, Probe};
+use super::Row::{Invariant, Measurement, Probe};
 use super::{Engines, Situation};
 
 const WHOAMI: &str = r#"submit { job = builtin.whoami-service }"#;
@@ -52,8 +52,8 @@ pub(super) const SITUATIONS: &[Situation] = &[
             Probe("same_allocations", r#"job = "whoami", running = 3"#),
             Probe("service", r#"job = "whoami", port = "http", instances = 3"#),
             Probe("registered", r#"service = "whoami", instances = 3"#),
-            OldState("nodes", "ready = 1"),
-            OldState("task_event", r#"job = "whoami", contains = "Started""#),
+            Probe("nodes", "ready = 1"),
+            Probe("task_event", r#"job = "whoami", contains = "Started""#),
         ],
         ..ONE_SERVER
     },
@@ -70,7 +70,7 @@ pub(super) const SITUATIONS: &[Situation] = &[
                 "client_tasks",
                 r#"job = "talks", on = "client-1", running = 1"#,
             ),
-            OldState(
+            Probe(
                 "log",
                 r#"on = "client-1", contains = "registration complete""#,
             ),
@@ -97,7 +97,7 @@ pub(super) const SITUATIONS: &[Situation] = &[
             Probe("version", r#"job = "talks", number = 0"#),
             Probe("allocations", r#"job = "talks", running = 1"#),
             Probe("same_allocations", r#"job = "talks", running = 1"#),
-            OldState("task_output", r#"job = "talks", contains = "hello""#),
+            Probe("task_output", r#"job = "talks", contains = "hello""#),
         ],
         ..ONE_SERVER
     },
@@ -140,7 +140,7 @@ pub(super) const SITUATIONS: &[Situation] = &[
         rows: &[
             Probe("leader", ""),
             Probe("voters", "healthy = 3"),
-            OldState("members", "alive = 3"),
+            Probe("members", "alive = 3"),
         ],
         ..THREE_SERVERS
     },

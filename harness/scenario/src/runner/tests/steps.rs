@@ -84,19 +84,31 @@ async fn only_a_heartbeat_after_the_begin_of_the_step_counts() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_word_that_is_documented_to_read_old_state_passes_with_a_warning() {
-    let target = fake(Defects::default()).await;
-    let cut_off = Step::Inject {
+async fn only_throughout_counts_a_client_that_has_sent_no_heartbeat_since_its_fault() {
+    let all_ready = || Condition::Nodes { ready: Some(3) };
+    let cut_off = || Step::Inject {
         fault: Fault::Isolate,
         on: AgentSelector::Named(vec![AgentName::new(Role::Client, 1)]),
     };
-    let all_ready = || expect(Condition::Nodes { ready: Some(3) }, PATIENCE);
-    let report = run_on(&target, vec![all_ready(), cut_off, all_ready()]).await;
+    let watch = Step::Hold {
+        that: Some(all_ready()),
+        lasting: Duration::from_millis(1),
+    };
+    let report = run_on(&fake(Defects::default()).await, vec![cut_off(), watch]).await;
     assert_eq!(report.verdict, Verdict::Passed, "{report:?}");
-    let warning = "warning: \"expect 3 nodes ready and eligible\" has passed, but the servers may not have noticed the \
-                   fault of `client-1` yet";
+    let warning = "warning: \"expect 3 nodes ready and eligible\" has passed, but `client-1` has sent no new heartbeat";
     assert_eq!(report.notes, [warning]);
-    assert_eq!(report.steps[0].seen, "3 nodes ready");
+
+    let target = fake(Defects::default()).await;
+    let cluster = target.cluster.clone();
+    // From then on, the last heartbeat is always as new as the request for it.
+    let options = on_event(TimelineEventKind::Injected, move || {
+        lock(&cluster).last_heartbeat = Instant::now() + Duration::from_secs(3600);
+    });
+    let steps = vec![cut_off(), expect(all_ready(), PATIENCE)];
+    let report = run(&scenario(steps), &target, options).await;
+    assert_eq!(report.verdict, Verdict::Passed, "{report:?}");
+    assert_eq!(report.steps[1].seen, "3 nodes ready");
 }
 
 #[tokio::test(flavor = "multi_thread")]
