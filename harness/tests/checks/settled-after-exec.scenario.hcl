@@ -1,9 +1,8 @@
-# passed
-# note: `nowhere` waits for a node for its group `g`
+# failed: has never run an allocation
 # nightly
 
 scenario "settled-after-exec" {
-  description = "a command may have shown that the job runs nowhere"
+  description = "a command does not excuse a job that runs nowhere"
 
   needs {
     servers = 1
@@ -18,6 +17,6 @@ scenario "settled-after-exec" {
     command = ["true"]
   }
   expect "settled" {
-    within = "30s"
+    within = "3s"
   }
 }

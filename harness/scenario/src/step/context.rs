@@ -84,10 +84,6 @@ pub(super) struct SharedState {
     pub changes: super::changes::Changes,
     /// By region, job and group.
     pub expected_waits: BTreeSet<(Option<String>, JobName, String)>,
-    /// The jobs that a step may have looked at without saying for what.
-    pub inspected_jobs: BTreeSet<JobName>,
-    /// Whether an `exec` or a `check` has passed.
-    pub has_run_command: bool,
     /// The jobs whose output a step searches, as the steps name them.
     pub searched_outputs: BTreeSet<String>,
     pub output_marks: BTreeMap<JobName, Vec<super::OutputMark>>,

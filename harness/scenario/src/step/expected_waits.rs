@@ -23,7 +23,6 @@ impl StepContext<'_> {
     /// If a step that has passed says that something of a job does not run, records which groups have no allocation now.
     /// So it excuses nothing that was stopped or scaled to 0 at the time.
     pub(super) async fn record_expected_waits(&self, passed: &Step) {
-        self.record_inspected_jobs(passed);
         for name in self.jobs_expected_to_wait(passed) {
             let (agents, id) = (self.untouched().in_namespace(&name.namespace), &name.id);
             let read =
@@ -47,31 +46,6 @@ impl StepContext<'_> {
     pub(crate) fn has_expected_wait(&self, job: &JobName, group: &str) -> bool {
         let key = (self.region_of_agents(), job.clone(), group.to_owned());
         self.lock().expected_waits.contains(&key)
-    }
-
-    /// Asks no server, because these steps also run in an outage.
-    fn record_inspected_jobs(&self, passed: &Step) {
-        if matches!(passed, Step::Exec { .. } | Step::Check { .. }) {
-            let jobs = self.registered_jobs().into_iter().map(|job| job.name);
-            let mut state = self.lock();
-            state.inspected_jobs.extend(jobs);
-            state.has_run_command = true;
-        } else if let Some(AddedStep::Expect {
-            that: AnyProbe::ClientTasks(probe),
-            ..
-        }) = passed.carried()
-        {
-            let job = self.job_name(&probe.job);
-            self.lock().inspected_jobs.insert(job);
-        }
-    }
-
-    /// Returns whether a step may have shown that something of the job waits, in a way that is not understood here.
-    pub(crate) fn may_have_shown_wait(&self, job: &JobName) -> bool {
-        let is_submitted = self.registered_jobs().iter().any(|own| own.name == *job);
-        let state = self.lock();
-        // A command may have registered the job itself.
-        state.inspected_jobs.contains(job) || (state.has_run_command && !is_submitted)
     }
 
     fn jobs_expected_to_wait(&self, passed: &Step) -> Vec<JobName> {

@@ -140,7 +140,9 @@ async fn compare_servers(
         Ok(Some(difference)) => Err(comparison.failure(difference).await),
         // Such a scenario may cut a server off on purpose, without a fault, or may leave it without our token.
         Err(late) if !context.permanent_changes().is_empty() || context.bootstraps_itself => {
-            not_tested(late.last_seen())
+            Err(StepError::inconclusive(format!(
+                "{late}; that may be due to the scenario's own change of the cluster"
+            )))
         }
         Err(late) => Err(late.into()),
     }

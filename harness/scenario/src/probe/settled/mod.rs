@@ -168,9 +168,7 @@ impl SettledProbe {
             .never_run(view, job)
             .into_iter()
             .partition(|group| is_soak || context.has_expected_wait(&job.root(), group));
-        if let Some(group) = unexpected.first()
-            && !context.may_have_shown_wait(&job.root())
-        {
+        if let Some(group) = unexpected.first() {
             let text = format!("the group `{group}` has never run an allocation");
             let violation = Violation::new(context, view, job, SchedulerRule::Count, text);
             judged.violations.push(violation);

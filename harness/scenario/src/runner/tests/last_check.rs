@@ -71,6 +71,22 @@ async fn a_server_that_the_last_step_has_started_must_work_and_agree() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_server_that_stays_behind_does_not_pass_where_the_scenario_may_be_the_cause() {
+    let target = with_defect(Some(AfterStart::StaysBehind)).await;
+    let mut context = StepContext::without_run(&target);
+    context.inputs = request(UNTIL_ANSWERED).step_inputs();
+    context.bootstraps_itself = true;
+    for step in [submit(), submit(), restart(2)] {
+        let position = crate::step::StepPosition::new(1, 1);
+        step.play(&context, position).await.unwrap();
+    }
+
+    let outcome = crate::step::last_check::run(&context).await;
+    let is_inconclusive = matches!(outcome, Err(crate::step::StepError::Inconclusive { .. }));
+    assert!(is_inconclusive, "{outcome:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn servers_that_disagree_are_the_cause_of_a_step_that_waits_in_vain() {
     let target = with_defect(Some(AfterStart::SkipsLastWrite)).await;
     let steps = vec![submit(), submit(), restart(2), impossible()];
