@@ -479,6 +479,7 @@ async fn with_jobs(
         None => PreparedRun::of(scenario, None, Vec::new()),
     };
     let request = &mut with_jobs.request;
+    request.has_job_files = options.watched.is_some();
     if request.scenario_jobs.is_none()
         && options
             .watched

@@ -58,6 +58,8 @@ pub struct RunRequest {
     pub secrets: RunSecrets,
     /// The user's configurations that an upgrade must accept.
     pub agent_files: Vec<UserAgentConfig>,
+    /// Whether the command got jobs of the user, also if this run has no clients for them.
+    pub has_job_files: bool,
     /// What Nomad does not support in the cluster's upgrade.
     pub unsupported: Vec<String>,
     /// What a test of `rehearse` itself has set.
@@ -88,6 +90,7 @@ impl From<Options> for RunRequest {
             guard: None,
             secrets: RunSecrets::default(),
             agent_files: Vec::new(),
+            has_job_files: false,
             unsupported: Vec::new(),
             test: TestInputs::default(),
         }
@@ -99,6 +102,7 @@ impl RunRequest {
         Arc::new(StepInputs {
             folder_path: self.folder.as_ref().map(|folder| folder.path().to_owned()),
             scenario_jobs: self.scenario_jobs.clone(),
+            has_job_files: self.has_job_files,
             is_cluster_new: self.is_cluster_new,
             command_variables: self.command_variables.clone(),
             replaceable_jobs: self.replaceable_jobs.clone(),

@@ -14,6 +14,7 @@ pub(crate) struct StepInputs {
     /// Where steps save files.
     pub(crate) folder_path: Option<PathBuf>,
     pub(crate) scenario_jobs: Option<ScenarioJobs>,
+    pub(crate) has_job_files: bool,
     pub(crate) is_cluster_new: bool,
     pub(crate) command_variables: Option<BTreeMap<String, String>>,
     pub(crate) replaceable_jobs: Option<Vec<String>>,

@@ -21,6 +21,7 @@ crate::tests! {
     an_authority_in_the_wrong_order_fails: [Nightly, Docker, Nomad],
     a_setting_counts_only_if_nomad_itself_has_it: [Docker, Nomad],
     settings_outlive_an_upgrade_of_nomad_itself_and_its_way_back: [Agents, Nomad],
+    an_upgrade_of_nomad_itself_without_the_given_job_is_inconclusive: [Nightly, Docker, Nomad],
     removing_all_old_servers_at_once_fails: [Nightly, Docker, Nomad],
     going_back_from_1_7_7_to_1_6_3_fails: [Nightly, Docker, Versions],
 }
@@ -234,6 +235,15 @@ async fn settings_outlive_an_upgrade_of_nomad_itself_and_its_way_back() {
         Verdict::Passed,
     )
     .await;
+}
+
+async fn an_upgrade_of_nomad_itself_without_the_given_job_is_inconclusive() {
+    let (scenario, nomad) = (format!("{HERE}/no-jobs.scenario.hcl"), nomad());
+    let job = concat!(env!("CARGO_MANIFEST_DIR"), "/../jobs/whoami.nomad.hcl");
+    let args = [&scenario, "--upgrade-to", &nomad, "--job", job];
+    let report = run(&Sandbox::new().await, &nomad, &args, Verdict::Inconclusive).await;
+    let reason = report.reason.unwrap();
+    assert!(reason.starts_with("none of your jobs"), "{reason}");
 }
 
 async fn removing_all_old_servers_at_once_fails() {

@@ -190,7 +190,7 @@ pub(super) async fn compare(
     let (mut old, new) = match futures::join!(ask(context, false, &job), ask(context, true, &job)) {
         (Ok(old), Ok(new)) => (old, new),
         (Err(why), _) | (_, Err(why)) => {
-            return found.add(RunFindingKind::Assumed, format!("clients of {} can run these jobs. That was not tested, because a client could not be asked: {why}", upgrade.new));
+            return found.add(RunFindingKind::Doubt, format!("it is not known whether clients of {} can run these jobs, because a client could not be asked: {why}", upgrade.new));
         }
     };
     if upgrade.oldest_client() < upgrade.old {

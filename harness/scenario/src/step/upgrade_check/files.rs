@@ -103,7 +103,7 @@ pub(super) async fn compare(
                 format!("`nomad config validate` of {new} accepts `{name}`"),
             ),
             Some(why) if old.as_ref() == Some(&why) => (
-                RunFindingKind::Warning,
+                RunFindingKind::Doubt,
                 format!(
                     "the configuration of `{name}` was not tested, because both versions reject it here: {why}"
                 ),

@@ -40,6 +40,19 @@ impl Forecast {
         );
     }
 
+    /// Records that the servers had no job. The files of `--job` are never given to them.
+    pub(super) fn without_jobs(&mut self, has_job_files: bool, has_snapshot: bool) {
+        let finding = if has_job_files {
+            RunFindingKind::Doubt.with("none of your jobs was on the upgraded servers")
+        } else if has_snapshot {
+            return;
+        } else {
+            RunFindingKind::Assumed.with("the upgrade is safe for your jobs")
+        };
+        let remedy = "To test them, give a snapshot that has them with `--snapshot FILE`";
+        self.findings.push(finding.with_remedy(". ", remedy));
+    }
+
     pub(super) fn add(&mut self, kind: RunFindingKind, text: impl Into<String>) {
         self.findings.push(kind.with(text));
     }
@@ -68,7 +81,12 @@ impl Forecast {
     ) -> Result<String, StepError> {
         let tested = jobs - self.count_jobs(&[RunFindingKind::Assumed]);
         let warned = self.count_jobs(&[RunFindingKind::Warning]);
-        let fine = jobs - self.count_jobs(&[RunFindingKind::Problem, RunFindingKind::Assumed]);
+        let fine = jobs
+            - self.count_jobs(&[
+                RunFindingKind::Problem,
+                RunFindingKind::Doubt,
+                RunFindingKind::Assumed,
+            ]);
         for ((kind, before, after), names) in std::mem::take(&mut self.of_jobs) {
             let plural = if names.len() == 1 { "" } else { "s" };
             let list = if kind == RunFindingKind::Warning {
@@ -92,17 +110,11 @@ _ => format!("apart from the warnings about {}, no problem was found in {fine} o
             );
         }
         self.findings.sort_by_key(|finding| finding.kind);
-        let mut cause = None;
-        if let Some(first) = self.findings.first_mut()
-            && first.kind == RunFindingKind::Problem
-        {
-            first.kind = RunFindingKind::Cause;
-            cause = Some(first.text.clone());
-        }
+        let cause = self.findings.first_mut().and_then(take_as_cause);
         findings.push(RunFindingKind::Tested.with(format!("{tested} of {jobs} jobs were tested")));
         findings.extend(self.findings);
         match cause {
-            Some(problem) => Err(StepFailureKind::Refused.error(problem)),
+            Some(error) => Err(error),
             None if jobs > 0 && tested == 0 => Err(StepError::inconclusive(
                 "none of the jobs could be tested: give the files of your servers with `--agent-config`",
             )),
@@ -111,9 +123,33 @@ _ => format!("apart from the warnings about {}, no problem was found in {fine} o
     }
 }
 
+/// Makes a finding the cause of the run's result, if it keeps the upgrade from passing.
+fn take_as_cause(finding: &mut RunFinding) -> Option<StepError> {
+    let error = match finding.kind {
+        RunFindingKind::Problem => StepFailureKind::Refused.error(finding.text.clone()),
+        RunFindingKind::Doubt => StepError::inconclusive(&finding.text),
+        _ => return None,
+    };
+    finding.kind = RunFindingKind::Cause;
+    Some(error)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_upgrade_without_jobs_passes_only_if_none_was_given() {
+        for has_snapshot in [false, true] {
+            let verdict = |has_job_files| {
+                let mut found = Forecast::default();
+                found.without_jobs(has_job_files, has_snapshot);
+                found.verdict(0, &mut Vec::new())
+            };
+            assert!(verdict(false).is_ok());
+            assert!(matches!(verdict(true), Err(StepError::Inconclusive { .. })));
+        }
+    }
 
     #[test]
     fn an_untested_job_is_an_assumption_and_a_run_with_no_other_is_inconclusive() {

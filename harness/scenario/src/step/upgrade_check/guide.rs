@@ -3,7 +3,7 @@
 
 use rehearse_jobspec::config::hcl::{self, Block};
 use rehearse_nomad::agent_config::{CLIENT_CONSUL_TOKEN, DOCKER_MODES, TEMPLATES_RESTRICTED};
-use rehearse_nomad::finding::RunFindingKind::{self, Problem, Warning};
+use rehearse_nomad::finding::RunFindingKind::{self, Doubt, Problem, Warning};
 use semver::Version;
 use serde_json::Value;
 
@@ -39,6 +39,12 @@ enum Part {
     Job(fn(&StoredJob, &Upgrade<'_>) -> bool),
     /// Like `Job`, with what helps.
     JobWithAdvice(fn(&StoredJob, &Upgrade<'_>) -> bool, &'static str),
+    /// Like `Job`, for what may keep tasks from starting. If the second function finds that the agents' files leave
+    /// no doubt about that, it is a problem.
+    JobOnAgents(
+        fn(&StoredJob, &Upgrade<'_>) -> bool,
+        fn(&Upgrade<'_>) -> bool,
+    ),
     Group(fn(&Value) -> bool),
     Task(fn(&Value) -> bool),
     Node(fn(&Value) -> bool),
@@ -190,10 +196,15 @@ const ROWS: &[Row] = &[
         since: Version::new(1, 10, 0),
         kind: Warning,
         text: "gets a Consul token for Connect only with a workload identity, and there is none in",
-        applies_to: Part::Group(|group| {
-            services(group)
-                .any(|(_, service)| service["Connect"].is_object() && service["Identity"].is_null())
-        }),
+        applies_to: Part::JobOnAgents(
+            |job, _| {
+                let mut all = job.groups().iter().flat_map(services);
+                all.any(|(_, service)| {
+                    service["Connect"].is_object() && service["Identity"].is_null()
+                })
+            },
+            |upgrade| upgrade.sets("consul.token"),
+        ),
     },
     Row {
         since: Version::new(1, 10, 0),
@@ -213,13 +224,16 @@ const ROWS: &[Row] = &[
     },
     Row {
         since: Version::new(1, 10, 0),
-        kind: Warning,
+        kind: Doubt,
         text: "loads a driver only if clients have its `plugin` block, for",
-        applies_to: Part::Job(|job, upgrade| {
-            job.tasks()
-                .filter_map(|task| task["Driver"].as_str())
-                .any(|driver| !BUILT_IN.contains(&driver) && !upgrade.has_plugin(driver))
-        }),
+        applies_to: Part::JobOnAgents(
+            |job, upgrade| {
+                job.tasks()
+                    .filter_map(|task| task["Driver"].as_str())
+                    .any(|driver| !BUILT_IN.contains(&driver) && !upgrade.has_plugin(driver))
+            },
+            |upgrade| upgrade.sets("client"),
+        ),
     },
     Row {
         since: Version::new(1, 10, 0),
@@ -324,14 +338,16 @@ const ROWS: &[Row] = &[
     },
     Row {
         since: Version::new(2, 0, 4),
-        kind: Warning,
+        kind: Doubt,
         text: "allows `pid_mode` and its like only on clients with `allowed_modes` or `allow_privileged`, for",
-        applies_to: Part::Task(|task| {
-            task["Driver"] == "docker"
-                && DOCKER_MODES
-                    .iter()
-                    .any(|mode| !text(&task["Config"], mode).is_empty())
-        }),
+        applies_to: Part::JobOnAgents(
+            |job, upgrade| {
+                !upgrade.sets("plugin.docker.config.allowed_modes")
+                    && !upgrade.turns_on("plugin.docker.config.allow_privileged")
+                    && job.tasks().any(shares_namespace)
+            },
+            |upgrade| upgrade.sets("client"),
+        ),
     },
     Row {
         since: SCALING_CHECKED,
@@ -350,7 +366,7 @@ const ROWS: &[Row] = &[
     },
     Row {
         since: TEMPLATES_RESTRICTED,
-        kind: Warning,
+        kind: Problem,
         text: "gives templates no Consul token without an identity. If Consul has ACLs, that prevents the start of",
         applies_to: Part::JobWithAdvice(
             |job, upgrade| {
@@ -359,13 +375,19 @@ const ROWS: &[Row] = &[
                         .iter()
                         .any(queries::TemplateQuery::needs_consul_token_of_client)
             },
-            "Give the tasks a Consul identity, or set `client.template.use_client_consul_token = true` with the upgrade",
+            "Give the tasks a Consul identity, or set `client.template.use_client_consul_token = true` with the upgrade, \
+             and give that file with `--agent-config`",
         ),
     },
 ];
 
 fn mentions(value: &Value, word: &str) -> bool {
     texts(value).iter().any(|text| text.contains(word))
+}
+
+fn shares_namespace(task: &Value) -> bool {
+    let is_set = |mode: &&str| !text(&task["Config"], mode).is_empty();
+    task["Driver"] == "docker" && DOCKER_MODES.iter().any(is_set)
 }
 
 fn has_identity(task: &Value, prefix: &str) -> bool {
@@ -392,6 +414,11 @@ impl Upgrade<'_> {
         self.agents
             .iter()
             .any(|(_, config)| config.get(key).is_some())
+    }
+
+    fn turns_on(&self, key: &str) -> bool {
+        let mut configs = self.agents.iter().map(|(_, config)| config);
+        configs.any(|config| config.get(key) == Some(&hcl::Value::Bool(true)))
     }
 
     fn all_clients_turn_on(&self, key: &str) -> bool {
@@ -438,19 +465,26 @@ pub(super) fn apply(upgrade: &Upgrade<'_>, found: &mut Forecast) {
         .filter(|row| oldest < row.since && row.since <= *new)
     {
         let start = format!("Nomad {new} {} ", row.text);
-        let end = match row.applies_to {
-            Part::JobWithAdvice(_, advice) => format!(". {advice}"),
-            _ => String::new(),
+        let (kind, end) = match row.applies_to {
+            Part::JobWithAdvice(_, advice) => (row.kind, format!(". {advice}")),
+            Part::JobOnAgents(_, is_certain) if is_certain(upgrade) => (Problem, String::new()),
+            Part::JobOnAgents(..) if row.kind == Doubt => {
+                let advice = ". Give the files of your clients with `--agent-config`";
+                (Doubt, advice.to_owned())
+            }
+            _ => (row.kind, String::new()),
         };
         for job in upgrade.jobs {
             let applies = match row.applies_to {
-                Part::Job(applies) | Part::JobWithAdvice(applies, _) => applies(job, upgrade),
+                Part::Job(applies)
+                | Part::JobWithAdvice(applies, _)
+                | Part::JobOnAgents(applies, _) => applies(job, upgrade),
                 Part::Group(applies) => job.groups().iter().any(applies),
                 Part::Task(applies) => job.tasks().any(applies),
                 Part::Node(_) | Part::Agent(_) => false,
             };
             if applies {
-                found.about_job(row.kind, &start, job, &end);
+                found.about_job(kind, &start, job, &end);
             }
         }
         if let Part::Node(applies) = row.applies_to {
@@ -506,7 +540,7 @@ mod tests {
         r#"{"Vault":{}}"#,
         r#"vault { token = "a" }"#,
         r#"consul { allow_unauthenticated = false }"#,
-        r#"{"Services":[{"Connect":{}}]}"#,
+        r#"{"TaskGroups":[{"Services":[{"Connect":{}}]}]}"#,
         r#"{"Identities":[{"Name":"consul_default"}],"Templates":[{}]}"#,
         r#"{"Driver":"ecs"}"#,
         r#"{"TaskGroups":[{"Tasks":[{"Driver":"podman"}]}]}"#,
@@ -521,7 +555,7 @@ mod tests {
         r#"{"Driver":"qemu","Config":{"args":["${NOMAD_TASK_DIR}"]}}"#,
         r#"server { raft_boltdb {} }"#,
         r#"{"Env":{"LOG":"/alloc/logs/a"}}"#,
-        r#"{"Driver":"docker","Config":{"pid_mode":"host"}}"#,
+        r#"{"TaskGroups":[{"Tasks":[{"Driver":"docker","Config":{"pid_mode":"host"}}]}]}"#,
         r#"{"TaskGroups":[{"Scaling":{}}]}"#,
         r#"{"TaskGroups":[{"Tasks":[{"Templates":[{"EmbeddedTmpl":"{{ key `a` }}"}]}]}]}"#,
     ];
@@ -575,6 +609,59 @@ mod tests {
                 let text = findings(&row.applies_to, input, old.clone(), new.clone());
                 assert_eq!(text.contains(row.text), is_shown, "{}: {input}", row.text);
             }
+        }
+    }
+
+    #[test]
+    fn an_upgrade_after_which_tasks_may_not_start_does_not_pass() {
+        use crate::report::Verdict::{Failed, Inconclusive, Passed};
+        use crate::step::StepError;
+
+        let template = json!({ "Templates": [{ "EmbeddedTmpl": "{{ key `a` }}" }] });
+        let podman = json!({ "Driver": "podman" });
+        let host_pids = json!({ "Driver": "docker", "Config": { "pid_mode": "host" } });
+        let connect = json!({ "Services": [{ "Connect": {} }] });
+        for (task, config, expected) in [
+            (&template, "", Failed),
+            (
+                &template,
+                "client { template { use_client_consul_token = true } }",
+                Passed,
+            ),
+            (&podman, "", Inconclusive),
+            (&podman, "client {}", Failed),
+            (
+                &podman,
+                r#"client {} plugin "nomad-driver-podman" {}"#,
+                Passed,
+            ),
+            (&host_pids, "", Inconclusive),
+            (&host_pids, "client {}", Failed),
+            (
+                &host_pids,
+                r#"client {} plugin "docker" { config { allow_privileged = true } }"#,
+                Passed,
+            ),
+            (&connect, "client {}", Passed),
+            (&connect, r#"consul { token = "a" }"#, Failed),
+        ] {
+            let upgrade = Upgrade {
+                old: Version::new(1, 9, 7),
+                new: Version::new(2, 0, 5),
+                jobs: &[StoredJob::of(
+                    json!({ "TaskGroups": [{ "Tasks": [task] }] }),
+                )],
+                nodes: &[],
+                agents: vec![("a.hcl", hcl::parse(config).unwrap())],
+            };
+            let mut found = Forecast::default();
+            apply(&upgrade, &mut found);
+            let verdict = match found.verdict(1, &mut Vec::new()) {
+                Ok(_) => Passed,
+                Err(StepError::Failed { .. }) => Failed,
+                Err(StepError::Inconclusive { .. }) => Inconclusive,
+            };
+            assert_eq!(verdict, expected, "{task} with `{config}`");
         }
     }
 

@@ -185,10 +185,8 @@ pub(super) async fn after(context: &StepContext<'_>) -> Result<String, StepError
         let text = "what happens when a server replays its Raft log, which a snapshot does not contain. `server-upgrade` tries that with a sample job";
         found.add(RunFindingKind::NotTested, text);
     }
-    if !context.target.has_snapshot() && before.jobs.is_empty() {
-        let assumed = RunFindingKind::Assumed.with("the upgrade is safe for your jobs");
-        let remedy = "To test it, add `--snapshot FILE`";
-        found.findings.push(assumed.with_remedy(". ", remedy));
+    if before.jobs.is_empty() {
+        found.without_jobs(context.inputs.has_job_files, context.target.has_snapshot());
     }
     found.verdict(before.jobs.len(), &mut context.lock().findings)
 }
