@@ -137,7 +137,7 @@ run_scenarios() {
     "${of_consul[@]}" vault-away secret-changes # `nomad-tests` runs them
   )
   if may_lack netem; then skipped+=(lossy-line slow-line); else install_need netem; fi
-  [ "$version" != 1.7.7 ] || skipped+=(client-reboots-offline disconnect-and-reconcile) # they need Nomad 1.8
+  [ "$version" != 1.7.7 ] || skipped+=(client-reboots-offline) # it needs Nomad 1.8
   local may_fail=() # because of bugs in Nomad, which docs/nomad-versions.md explains
   [ "$version" != 1.7.7 ] || may_fail=(ec2-api-away=8)
   [ "$version" != 1.9.7 ] || may_fail=(disconnect-and-reconcile=9)
@@ -149,6 +149,10 @@ run_scenarios() {
     all_passed_except "$reports/$1" "${skipped[@]}" "${may_fail[@]}" || code=1
   }
   run_and_judge docker --target docker
+  # These are in the group `bugs`, so they run only by their names.
+  local by_chance=(follower-rpc-blocked full-disk)
+  [ "$version" = 1.7.7 ] || by_chance+=(disconnect-and-reconcile) # it needs Nomad 1.8
+  run_and_judge by-chance "${by_chance[@]}" --target docker
 
   skipped=()
   [ "$version" != 1.11.3 ] || skipped=(ec2-api-away) # this version refuses the address of a simulated EC2 API

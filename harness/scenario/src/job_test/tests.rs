@@ -133,7 +133,6 @@ fn built_in_scenarios_watch_the_user_job_or_say_why_not() {
         "client-reboots-offline",
         "clock-jumps",
         "cluster-upgrade",
-        "disconnect-and-reconcile",
         "gossip-key-rotation",
         "job-revert",
         "mutual-tls-refusals",
@@ -151,6 +150,7 @@ fn built_in_scenarios_watch_the_user_job_or_say_why_not() {
         "upgrade-and-back",
         "upgrade-keeps-everything",
         "wrong-gossip-key",
+        "disconnect-and-reconcile",
     ];
     assert_eq!(refused, expected);
 }

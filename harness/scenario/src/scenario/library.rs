@@ -45,13 +45,10 @@ const SCRIPTS: &[(&str, &str)] = embedded!["scenarios", ".scenario.hcl":
     "consul-leader-lost",
     "consul-quorum-lost",
     "corrupt-raft-log",
-    "disconnect-and-reconcile",
     "ec2-api-away",
     "engine-restart",
     "follower-loss",
-    "follower-rpc-blocked",
     "fresh-server-among-clients",
-    "full-disk",
     "gossip-key-rotation",
     "identity-renewal-after-failover",
     "job-revert",
@@ -124,6 +121,7 @@ pub(super) fn is_built_in_name(name: &str) -> bool {
     SCRIPTS
         .iter()
         .chain(APP_SCRIPTS)
+        .chain(CHANCE_SCRIPTS)
         .any(|(known, _)| *known == name)
 }
 
@@ -145,6 +143,14 @@ const BUG_SCRIPTS: &[(&str, &str)] = embedded!["scenarios/bugs", ".scenario.hcl"
     "bug-script-after-restart",
     "bug-service-dropped",
     "bug-updated-while-starting",
+];
+
+/// These test what Nomad promises, but fail by chance on a version with a bug: see docs/nomad-versions.md. So they
+/// belong to [`BUGS`], too.
+const CHANCE_SCRIPTS: &[(&str, &str)] = embedded!["scenarios/bugs", ".scenario.hcl":
+    "disconnect-and-reconcile",
+    "follower-rpc-blocked",
+    "full-disk",
 ];
 
 const BUG_JOBS: &[(&str, &str)] = embedded!["scenarios/bugs", ".nomad.hcl":
@@ -295,10 +301,10 @@ impl Listed {
     }
 }
 
-/// Returns the built-in scripts.
+/// Returns the built-in scripts, without those that only show a bug or only test the user's jobs.
 #[must_use]
 pub fn built_in_scripts() -> Vec<ScenarioSource> {
-    as_scripts(SCRIPTS)
+    as_scripts(&[SCRIPTS, CHANCE_SCRIPTS].concat())
 }
 
 fn as_scripts(all: &[(&str, &str)]) -> Vec<ScenarioSource> {
@@ -327,8 +333,8 @@ pub fn built_in() -> Vec<Scenario> {
         .collect()
 }
 
-/// Returns the built-in scripts and those in a folder, sorted by name. The folder may not exist. A script in
-/// the folder replaces a built-in one with the same name.
+/// Returns the built-in scripts outside of `bugs` and those in a folder, sorted by name. The folder may not exist. A
+/// script in the folder replaces a built-in one with the same name.
 ///
 /// # Errors
 /// [`LibraryError::Read`].
@@ -357,7 +363,7 @@ pub fn script_names(folder: &Path) -> Result<Vec<String>, LibraryError> {
 }
 
 fn listed_built_in() -> Vec<Listed> {
-    Vec::from_iter(built_in_scripts().into_iter().map(Listed::BuiltIn))
+    Vec::from_iter(as_scripts(SCRIPTS).into_iter().map(Listed::BuiltIn))
 }
 
 fn list(folder: &Path) -> Result<Vec<Listed>, LibraryError> {
@@ -392,7 +398,7 @@ pub fn left_out(folder: &Path, depth: ListingDepth) -> Vec<String> {
             return is_scenario.then_some(UnreadFileReason::WrongEnding);
         }
         // The project's own folder has these in subfolders, and their names select them.
-        let mut built_in = APP_SCRIPTS.iter().chain(BUG_SCRIPTS);
+        let mut built_in = APP_SCRIPTS.iter().chain(BUG_SCRIPTS).chain(CHANCE_SCRIPTS);
         let is_below = depth == ListingDepth::Top && path.parent() != Some(folder);
         (is_below && built_in.all(|(_, known)| *known != text))
             .then_some(UnreadFileReason::InSubfolder)
@@ -472,6 +478,9 @@ fn find_by_name(pattern: &str, known: &[Listed]) -> Result<Vec<ScenarioSource>, 
     if scripts.is_empty() && pattern == OUTAGES {
         // Any file may have an incident.
         scripts = known.iter().map(Listed::read).collect::<Result<_, _>>()?;
+        let mut by_chance = as_scripts(CHANCE_SCRIPTS);
+        by_chance.retain(|script| known.iter().all(|listed| listed.name() != script.name));
+        scripts.extend(by_chance);
         scripts.retain(incident::has_incident);
     }
     if scripts.is_empty() {
@@ -484,7 +493,7 @@ fn find_by_name(pattern: &str, known: &[Listed]) -> Result<Vec<ScenarioSource>, 
         }
     }
     if scripts.is_empty() {
-        scripts = as_scripts(BUG_SCRIPTS);
+        scripts = as_scripts(&[BUG_SCRIPTS, CHANCE_SCRIPTS].concat());
         scripts.retain(|script| pattern == BUGS || matches(&script.name));
     }
     if !scripts.is_empty() {
@@ -572,8 +581,13 @@ mod tests {
         let folder = tempfile::tempdir().expect("a folder of our own");
         let find =
             |pattern: &str| chosen(&[pattern.to_owned()], folder.path()).expect("there are some");
-        assert_eq!(find(BUGS).len(), BUG_SCRIPTS.len());
+        let unnamed = chosen(&[], folder.path()).expect("there are some");
+        assert_eq!(find(BUGS).len(), BUG_SCRIPTS.len() + CHANCE_SCRIPTS.len());
         for script in find(BUGS) {
+            assert!(!unnamed.contains(&script), "{}", script.name);
+            assert_eq!(find(&script.name), [script]);
+        }
+        for script in find("bug-*") {
             let scenario = script.read(&BTreeMap::new()).expect("it is valid");
             assert!(
                 scenario

@@ -58,7 +58,8 @@ fn every_built_in_script_is_valid_formatted_and_listed_once() {
         .collect();
     files.retain(|name| name != "app" && name != "bugs");
     files.sort();
-    let mut known: Vec<_> = carried
+    let listed = super::scripts(&root().join("no-such-folder")).expect("the built-in ones");
+    let mut known: Vec<_> = listed
         .iter()
         .map(|script| format!("{}{ENDING}", script.name))
         .collect();
