@@ -36,6 +36,7 @@ pub mod versions;
 pub mod voters;
 
 use std::fmt;
+use std::time::Duration;
 
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::PollOutcome;
@@ -43,7 +44,7 @@ use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::Capability;
 use serde::{Deserialize, Serialize};
 
-use self::evidence::{Grounds, OnStaleEvidence, first_hand, of_running, of_scheduler};
+use self::evidence::{Grounds, first_hand, of_answering, of_running, of_scheduler};
 use crate::grammar::Keyword;
 use crate::job::{ExpectedAllocations, OwnService, ServiceEndpoint};
 use crate::need::ClusterNeed;
@@ -55,6 +56,16 @@ pub(crate) use self::allocations::evaluation_details;
 #[doc(hidden)]
 pub use self::settled::wait_until_whole;
 pub use crate::job::http_check::HttpCheck;
+
+/// How long a step without a limit waits. Nomad retries an evaluation that went to a lost server after 60 s.
+const PATIENCE: Duration = Duration::from_secs(90);
+/// A client repeats a failed heartbeat, and then a failed registration, each after up to 30 s.
+const PATIENCE_WITH_CLIENTS: Duration = Duration::from_secs(120);
+/// The leader checks all members every 60 s, before autopilot does its work. Consul's agents take up to 2 minutes to
+/// compare their services with the catalog.
+const PATIENCE_WITH_GOSSIP: Duration = Duration::from_secs(180);
+/// Each allocation is a process that this machine has to start.
+const PATIENCE_PER_ALLOCATION: Duration = Duration::from_secs(2);
 
 /// Generates the list of probes from a table with their data, their syntax in scripts, their implementation,
 /// what their answer rests on, and their description in reports. If the condition is about a job, `job` is the field with its ID.
@@ -138,7 +149,7 @@ probes! {
         alive: Option<usize>,
     } by members,
     looks: members::look(agents, or_all_agents(*alive, agents, Role::Server)).await,
-    rests_on: members::evidence(agents).await,
+    rests_on: members::evidence(context, agents).await,
     says: write!(f, "{} alive in gossip", counted_or_all(*alive, "server"));
 
     /// Each server sees this many different versions among the servers that are alive.
@@ -246,7 +257,7 @@ probes! {
     } by canaries,
     job: job,
     looks: canaries::look(agents, job, *healthy).await,
-    rests_on: of_running(context, agents, job, OnStaleEvidence::Wait).await,
+    rests_on: of_running(context, agents, job).await,
     says: write!(f, "{} of `{job}` waiting", canaries::healthy_in_words(*healthy));
 
     /// The job has this version.
@@ -274,7 +285,7 @@ probes! {
     } by service,
     job: job,
     looks: service::look(agents, job, port, *instances, version.as_deref()).await,
-    rests_on: of_running(context, agents, job, OnStaleEvidence::Warn).await,
+    rests_on: of_answering(context, agents, job).await,
     says: match version {
         Some(version) => write!(f, "{} of `{job}` answering as version `{version}`", counted(*instances, "instance")),
         None => write!(f, "{} of `{job}` answering", counted(*instances, "instance")),
@@ -340,7 +351,7 @@ probes! {
     } by consul_services,
     job: job,
     looks: consul_services::look(agents, job).await,
-    rests_on: of_running(context, agents, job, OnStaleEvidence::Wait).await,
+    rests_on: of_running(context, agents, job).await,
     says: write!(f, "exactly the running instances of `{job}` healthy in Consul");
 
     /// All instances of a job of the user run, and their services answer. It cannot be written in scripts.
@@ -418,6 +429,17 @@ impl Probe for Condition {
 
     fn asks_servers(&self) -> bool {
         *self != Self::ConsulLeader
+    }
+
+    fn patience(&self) -> Duration {
+        match self {
+            Self::Nodes { .. } => PATIENCE_WITH_CLIENTS,
+            Self::Voters { .. } | Self::ConsulServices { .. } => PATIENCE_WITH_GOSSIP,
+            Self::Completed { allocations, .. } => {
+                PATIENCE + PATIENCE_PER_ALLOCATION * u32::try_from(*allocations).unwrap_or(u32::MAX)
+            }
+            _ => PATIENCE,
+        }
     }
 
     fn released(&self) -> Option<&Condition> {

@@ -64,6 +64,8 @@ pub struct RunRequest {
     pub secrets: RunSecrets,
     /// The user's configurations that an upgrade must accept.
     pub agent_files: Vec<UserAgentConfig>,
+    /// Whether the command got jobs of the user, also if this run has no clients for them.
+    pub has_job_files: bool,
     /// What Nomad does not support in the cluster's upgrade.
     pub unsupported: Vec<String>,
     /// What a test of `rehearse` itself has set.
@@ -96,6 +98,7 @@ impl From<Options> for RunRequest {
             guard: None,
             secrets: RunSecrets::default(),
             agent_files: Vec::new(),
+            has_job_files: false,
             unsupported: Vec::new(),
             test: TestInputs::default(),
         }
@@ -117,6 +120,7 @@ impl RunRequest {
             folder_path: self.folder.as_ref().map(|folder| folder.path().to_owned()),
             scenario_jobs: self.scenario_jobs.clone(),
             criteria: self.criteria.clone(),
+            has_job_files: self.has_job_files,
             is_cluster_new: self.is_cluster_new,
             command_variables: self.command_variables.clone(),
             replaceable_jobs: self.replaceable_jobs.clone(),
@@ -141,8 +145,8 @@ impl Default for RunRequest {
 pub struct TestInputs {
     /// Is used instead of the measured load.
     pub load: Option<HostProblems>,
-    /// For a test that expects a pass. Steps get extra time for the measured load, although `load` decides the verdict,
-    /// and a time scale does not shorten their limits.
+    /// For a test that expects a pass. The measured load also stretches stated limits, although `load` decides the verdict,
+    /// and a time scale does not shorten them.
     pub is_patient: bool,
     /// Replaces the time that a fault's effect may take to show.
     pub effect_within: Option<Duration>,

@@ -58,7 +58,8 @@ fn every_built_in_script_is_valid_formatted_and_listed_once() {
         .collect();
     files.retain(|name| name != "app" && name != "bugs");
     files.sort();
-    let mut known: Vec<_> = carried
+    let listed = super::scripts(&root().join("no-such-folder")).expect("the built-in ones");
+    let mut known: Vec<_> = listed
         .iter()
         .map(|script| format!("{}{ENDING}", script.name))
         .collect();
@@ -280,7 +281,6 @@ fn missing_arguments_and_invalid_values_are_reported() {
             "6:1: `inject \"kill\"` needs `on`, which takes agents",
             "8:10: `within` is a duration and needs a unit (did you mean `\"15s\"`?)",
             "11:10: `sec` is not a unit of time (did you mean `s`?)",
-            "13:1: `expect` takes one of `within`, `throughout`, `never`",
             "15:1: `expect` takes only one of `within`, `never`",
             "20:9: `ready` takes a whole number from 0, but this is a string",
             "24:8: `rate` takes a whole number from 1, but this is a number",

@@ -84,13 +84,9 @@ pub(super) struct SharedState {
     pub changes: super::changes::Changes,
     /// By region, job and group.
     pub expected_waits: BTreeSet<(Option<String>, JobName, String)>,
-    /// The jobs that a step may have looked at without saying for what.
-    pub inspected_jobs: BTreeSet<JobName>,
-    /// Whether an `exec` or a `check` has passed.
-    pub has_run_command: bool,
     /// The jobs whose output a step searches, as the steps name them.
     pub searched_outputs: BTreeSet<String>,
-    pub output_marks: BTreeMap<JobName, super::OutputMark>,
+    pub output_marks: BTreeMap<JobName, Vec<super::OutputMark>>,
     pub has_excused_step: bool,
     /// The state before an upgrade.
     pub before: Option<super::upgrade_check::StateBeforeUpgrade>,
@@ -104,6 +100,8 @@ pub(super) struct SharedState {
     pub has_common_breach: bool,
     /// Whether a step has waited in vain while the servers answered.
     pub has_stayed_wrong: bool,
+    /// How busy the machine was when a step missed a stated limit.
+    pub slowdown_when_late: Option<f64>,
     /// Whether a job with containers was submitted.
     pub has_containers: bool,
     /// Whether a job that names the socket of the Task API was submitted.
@@ -245,6 +243,7 @@ impl<'t> StepContext<'t> {
         self.ledger
             .end_faults(agent, AgentChange::Inject(fault), &format!("`{word}`"));
         self.ledger.add(fault, agent);
+        self.mark_outputs_on(agent).boxed().await;
         if fault.can_end_contact() {
             self.ledger.disturb(agent);
         }

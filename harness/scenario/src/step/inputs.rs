@@ -16,6 +16,7 @@ pub(crate) struct StepInputs {
     pub(crate) folder_path: Option<PathBuf>,
     pub(crate) scenario_jobs: Option<ScenarioJobs>,
     pub(crate) criteria: Criteria,
+    pub(crate) has_job_files: bool,
     pub(crate) is_cluster_new: bool,
     pub(crate) command_variables: Option<BTreeMap<String, String>>,
     pub(crate) replaceable_jobs: Option<Vec<String>>,
