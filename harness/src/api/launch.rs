@@ -89,7 +89,13 @@ async fn run(
     let text = hidden(outcome.text(false));
     match outcome.verdict() {
         Verdict::Passed => print(&text),
-        verdict => return Err(Failure::not_passed(verdict.into(), text)),
+        verdict if outcome.stand_ins.is_empty() => {
+            return Err(Failure::not_passed(verdict.into(), text));
+        }
+        verdict => {
+            let hint = "`Job::program` lets a task run a program that you have built";
+            return Err(Failure::not_passed(verdict.into(), text).hint(hint));
+        }
     }
     if let Some(note) = note_on_unused(&jobs.files.given.criteria, &outcome.findings) {
         print(&note);

@@ -13,6 +13,7 @@ use rehearse_nomad::spelling::suggest;
 use rehearse_nomad::target::Target;
 use rehearse_scenario::job::adapt::{FittedJob, JobProfile, Substitute};
 use rehearse_scenario::job::{JobSettingLocations, JobTestMode, ScenarioJob, ScenarioJobs};
+use rehearse_scenario::job_test::takes_jobs;
 use rehearse_scenario::mutex::lock;
 use rehearse_scenario::runner::RunRequest;
 use rehearse_scenario::scenario::{JOB_START, Scenario};
@@ -86,7 +87,13 @@ impl PreparedRun {
                 Ok(changed) => (scenario, request.scenario_jobs) = (changed, Some(scenario_jobs)),
                 Err(why) => {
                     request.ignores_jobs = true;
-                    request.findings = vec![RunFindingKind::Note.with(why)];
+                    // If it could run other jobs, the user has chosen it for theirs.
+                    let kind = if takes_jobs(&scenario) {
+                        RunFindingKind::Unproven
+                    } else {
+                        RunFindingKind::Note
+                    };
+                    request.findings = vec![kind.with(why)];
                 }
             }
         }
@@ -273,11 +280,6 @@ impl JobsUnderTest {
             others.push(&self.skipped[*index]);
         }
         self.files.why_newer_nomad(others)
-    }
-
-    /// Returns whether a file was refused, while the others ran.
-    pub fn has_refused(&self) -> bool {
-        !lock(&self.rejections).is_empty()
     }
 
     /// Describes the jobs of the files, and then those that run already.

@@ -469,7 +469,9 @@ async fn a_cluster_has_one_run_at_a_time_and_belongs_to_its_state_folder() {
 
     let idle = Idle::begin(&sandbox, &on_busy).await;
     idle.assert_refuses(&sandbox, &["down", "busy"]).await;
-    idle.assert_refuses(&sandbox, &on_busy).await;
+    let second = sandbox.folder.path().join("second");
+    let second = [&run[..3], &[second.to_str().unwrap(), "--cluster", "busy"]].concat();
+    idle.assert_refuses(&sandbox, &second).await;
     idle.interrupt().await;
 
     // A run also locks a cluster that it created itself.

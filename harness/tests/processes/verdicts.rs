@@ -56,6 +56,10 @@ const NO_DELAY: (&str, &str) = (r#"shutdown_delay = "2s""#, "");
 const NO_PROGRAM: (&str, &str) = ("/usr/local/bin/rehearse-agent", "/opt/shop/absent");
 const NAMESPACE: (&str, &str) = ("  update {", "  namespace = \"shop\"\n  update {");
 const CRASH: (&str, &str) = (r#"["workload"]"#, r#"["workload", "-fail-after", "1ms"]"#);
+const GIVES_UP_SOON: (&str, &str) = (
+    "{ min_healthy_time = \"200ms\" }",
+    "{\n min_healthy_time = \"1s\"\n healthy_deadline = \"4s\"\n progress_deadline = \"5s\"\n }",
+);
 
 struct Case {
     edits: &'static [(&'static str, &'static str)],
@@ -84,9 +88,9 @@ const CASES: [Case; 9] = [
     Case { edits: &[NO_DELAY], accepted: &["web:lost-requests"], codes: (0, None), shows: "accepted: `web:lost-requests`", ..GOOD },
     Case { edits: &[NO_PROGRAM], codes: (31, Some(31)), shows: "web:stand-in", ..GOOD },
     Case { edits: &[NO_PROGRAM], accepted: &["web:stand-in"], shows: "accepted: `web:stand-in`", ..GOOD },
-    Case { edits: &[CRASH], codes: (30, None), shows: "web:crash", ..GOOD },
-    Case { edits: &[CRASH], accepted: &["web:crash"], codes: (0, None), shows: "accepted: `web:crash`", ..GOOD },
-    Case { edits: &[CRASH], accepted: &["web:lost-requests", "web:stand-in"], codes: (30, Some(30)), shows: "exited with", ..GOOD },
+    Case { edits: &[CRASH, GIVES_UP_SOON], codes: (30, None), shows: "web:crash", ..GOOD },
+    Case { edits: &[CRASH, GIVES_UP_SOON], accepted: &["web:crash"], codes: (0, None), shows: "accepted: `web:crash`", ..GOOD },
+    Case { edits: &[CRASH, GIVES_UP_SOON], accepted: &["web:lost-requests", "web:stand-in"], codes: (30, Some(30)), shows: "exited with", ..GOOD },
 ];
 
 #[derive(Clone, Copy, Debug, PartialEq)]

@@ -25,10 +25,10 @@ async fn a_misspelt_variable_is_refused() -> TestResult {
 }
 
 #[tokio::test]
-async fn a_missing_image_gets_no_stand_in() -> TestResult {
+async fn a_stand_in_for_a_missing_image_is_an_error() -> TestResult {
     let error = error_of(Job::file("jobs/shop.nomad.hcl")).await?;
     assert!(
-        error.contains("cannot run its own program") && error.contains("`Job::program`"),
+        error.contains(r#".accept("shop:stand-in")"#) && error.contains("`Job::program`"),
         "{error}"
     );
     Ok(())

@@ -44,6 +44,7 @@ const METHODS: &[(&str, &str)] = &[
     ("releases", "REHEARSE_RELEASES={}"),
     ("request", "Rehearsal::request"),
     ("set", r#"ClusterBuilder::set("{name}", VALUE)"#),
+    ("strict", "Job::strict"),
     ("target", "REHEARSE_TARGET={}"),
     ("timeout", "ClusterBuilder::timeout"),
     ("upgrade-to", "EngineRequest::upgrade_to"),

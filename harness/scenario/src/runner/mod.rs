@@ -224,38 +224,15 @@ async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest)
         return finish(request.judged(report), (&recorder, &[]), folder, None).await;
     }
     add_inventory(&mut report, request.inventory.take(), target).await;
-    if let Some(reason) = why_skipped(scenario, target, &request).await {
-        report.verdict = Verdict::Skipped;
-        report.reason = Some(reason);
-        return finish(
-            request.judged(report),
-            (&recorder, &[]),
-            folder,
-            Some(target),
-        )
-        .await;
-    }
-    report.add_notes(scenario.note_on_size(target));
-    let journal = match begin_journal(scenario, target) {
+    let journal = match prepare(scenario, target, &request, &mut report).await {
         Ok(journal) => journal,
-        Err(error) => {
-            report.reason = Some(with_causes(&error));
-            return finish(
-                request.judged(report),
-                (&recorder, &[]),
-                folder,
-                Some(target),
-            )
-            .await;
+        Err((verdict, reason)) => {
+            (report.verdict, report.reason) = (verdict, Some(reason));
+            let report = request.judged(report);
+            return finish(report, (&recorder, &[]), folder, Some(target)).await;
         }
     };
-    let words = format!(
-        "`{}` on cluster `{}`, {}, seed {seed}",
-        scenario.name,
-        target.name(),
-        report.engine_label
-    );
-    recorder.record(TimelineEventKind::RunStarted, None, words);
+    record_start(&recorder, &report);
     let context = StepContext::new(target, recorder.clone(), ActiveFaults::default(), seed);
     let mut context = context.journaled(journal.clone());
     context.inputs = inputs;
@@ -291,6 +268,28 @@ async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest)
     observer.stop();
     let report = request.judged(report);
     finish(report, (&recorder, &allocations), folder, Some(target)).await
+}
+
+/// Returns the journal of a run that can begin, or else its verdict and the reason.
+async fn prepare(
+    scenario: &Scenario,
+    target: &dyn Target,
+    request: &RunRequest,
+    report: &mut FullReport,
+) -> Result<Option<Arc<RunJournal>>, (Verdict, String)> {
+    if let Some(reason) = why_skipped(scenario, target, request).await {
+        return Err((Verdict::Skipped, reason));
+    }
+    report.add_notes(scenario.note_on_size(target));
+    begin_journal(scenario, target).map_err(|error| (Verdict::Inconclusive, with_causes(&error)))
+}
+
+fn record_start(recorder: &TimelineRecorder, report: &Report) {
+    let words = format!(
+        "`{}` on cluster `{}`, {}, seed {}",
+        report.scenario, report.cluster, report.engine_label, report.seed
+    );
+    recorder.record(TimelineEventKind::RunStarted, None, words);
 }
 
 /// Completes the recording, and puts its verdict into the report. Returns what happened to all allocations.

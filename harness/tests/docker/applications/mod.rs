@@ -154,11 +154,11 @@ async fn a_stand_in_is_rolled_out_and_shows_nothing_about_the_program() {
         &["job-rollout", "--job", &web, "--new-version", "next.hcl"],
     )
     .await;
-    assert_eq!(code, 0, "{text}");
+    assert_eq!(code, 31, "{text}");
     assert_line(
         &text,
         &[
-            "passed ",
+            "inconclusive ",
             "0 of 1 tasks",
             "shows nothing about your programs",
         ],
@@ -520,7 +520,7 @@ async fn a_private_image_is_no_mistake_and_its_reason_is_printed_once() {
     job_with_image(&sandbox, "a", &image);
     job_with_image(&sandbox, "b", &image);
     let (code, text) = run(&sandbox, &START_WITH_PULLS).await;
-    assert_eq!(code, 0, "{text}");
+    assert_eq!(code, 31, "{text}");
     let warning = format!("warning: cannot pull `{image}`: ");
     assert_eq!(text.matches(&warning).count(), 1, "{text}");
 }
@@ -539,7 +539,7 @@ async fn an_image_for_another_architecture_is_a_mistake_only_if_one_was_named() 
     let address = registry_with("200 OK", INDEX, index.to_string()).await;
     job_with_image(&sandbox, "web", &format!("{address}/web:1"));
     let (code, text) = run(&sandbox, &START_WITH_PULLS).await;
-    assert_eq!(code, 0, "{text}");
+    assert_eq!(code, 31, "{text}");
     assert_line(&text, &["stand-in", "docker pull --platform linux/riscv64"]);
 
     let arch = format!("--arch={}", rehearse_nomad::spec::Arch::host().unwrap());

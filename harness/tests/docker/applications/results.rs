@@ -202,14 +202,8 @@ async fn a_job_that_never_starts_here_fails_only_if_it_gets_less_far() {
 async fn a_rejected_file_gets_its_result_without_a_cluster() {
     let sandbox = Sandbox::without_docker().await;
     add(&sandbox, "web", &[("count ", "cuont ")]);
-    // This value is for `lint`.
-    std::fs::write(
-        sandbox.folder.path().join("rehearse.hcl"),
-        "fail_on = \"broken\"\n",
-    )
-    .unwrap();
     let (code, text) = job_test(&sandbox, &[&SIMULATED[..], &["--format=json"]].concat()).await;
-    assert_eq!(code, 2, "{text}");
+    assert_eq!(code, 30, "{text}");
     assert_line(&text, &["::error file=jobs/web.nomad,line=6::", "cuont"]);
     assert_line(&text, &["\"result\": \"failed\""]);
     let read = |name| {
@@ -218,6 +212,14 @@ async fn a_rejected_file_gets_its_result_without_a_cluster() {
     assert_line(&read("junit.xml"), &["name=\"web\"", "<failure"]);
     assert_line(&read("summary.md"), &["| web | failed | check |"]);
     assert_eq!(read("results.json").trim(), "[]");
+
+    let (code, text) = job_test(
+        &sandbox,
+        &[&SIMULATED[..], &["--accept=web:invalid"]].concat(),
+    )
+    .await;
+    assert_eq!(code, 0, "{text}");
+    assert_line(&text, &["accepted: `web:invalid`", "cuont"]);
 }
 
 async fn only_a_substitute_that_the_old_version_lacked_excuses_a_change() {

@@ -69,7 +69,11 @@ async fn a_run_has_the_verdict_of_the_boot() {
     assert!(code == 31 && reports[0].not_run, "{code}: {text}");
 
     let (code, text, reports) = run(&never_started, &["--allow-failed-boot", "--strict"]).await;
-    assert_eq!((code, reports[0].verdict), (31, Verdict::Passed), "{text}");
+    assert_eq!(
+        (code, reports[0].verdict),
+        (31, Verdict::Inconclusive),
+        "{text}"
+    );
     assert!(text.contains("assumed: the machines come up"), "{text}");
     // The warning is only in the result, and has one line.
     assert!(!text.contains("never starts it"), "{text}");

@@ -190,7 +190,7 @@ async fn a_second_run_is_refused_and_anybody_can_stop_the_first(machines: &Machi
         .run_until_after(r#"inject "ineligible" { on = "client-1" }"#, NOMAD)
         .await;
     for line in [
-        format!("run job-rollout {NOMAD}"),
+        format!("run job-rollout {NOMAD} --report second"),
         format!("heal {NOMAD}"),
         format!("lever kill server-1 {AWS}"),
     ] {

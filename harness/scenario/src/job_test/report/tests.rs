@@ -82,14 +82,8 @@ fn runs(ending: &str) -> Vec<FullReport> {
         }
         "stand-in" | "other task is a stand-in" => {
             (observed.first_stand_ins, observed.last_stand_ins) = (1, 1);
-            start(
-                Passed,
-                Vec::from_iter(Assumption::Program("a".to_owned()).stand_in(
-                    "web",
-                    "web.hcl:1",
-                    &[],
-                )),
-            )
+            let stand_in = Assumption::Program("a".to_owned()).stand_in("web", "web.hcl:1", &[]);
+            start(Passed, Vec::from_iter(stand_in))
         }
         "registered" => start(
             Passed,

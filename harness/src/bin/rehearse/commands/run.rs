@@ -413,11 +413,7 @@ async fn run_here(
         ..RunOptions::new(&context.host(), &clusters, &reporter)
     };
     let outcome = app::run_and_compare(&options, runs, terminal).await;
-    let code = args.fleet.finish(reporter, outcome, context)?;
-    if code != ExitCode::SUCCESS && jobs_under_test.is_some_and(JobsUnderTest::has_refused) {
-        return Ok(Exit::WrongInput.into());
-    }
-    Ok(code)
+    args.fleet.finish(reporter, outcome, context)
 }
 
 /// Returns the clusters for runs on this machine, and the agents' files that they check.

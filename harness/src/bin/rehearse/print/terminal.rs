@@ -277,9 +277,14 @@ pub fn finish(
 ) -> Result<ExitCode, Failure> {
     let summary = reporter.finish(&outcome);
     print_summary(&summary, context.format);
-    // The error of a file that is refused has decided its job already, and the user may have accepted that.
-    if summary.exit != Exit::Passed || !summary.jobs.are_all_decided() {
-        outcome?;
+    match outcome {
+        // A file that is refused has decided its job. The error only adds the lines of the file.
+        Err(failure) if failure.code() == Exit::WrongInput && summary.jobs.are_all_decided() => {
+            if summary.verdict != Verdict::Passed {
+                output::failure(&failure);
+            }
+        }
+        outcome => drop(outcome?),
     }
     Ok(summary.exit.into())
 }
