@@ -64,6 +64,9 @@ const REPLACED: &[(&str, &str, &[&str])] = &[
     ("within", "timeout", &["job", "run"]),
 ];
 
+/// The names of settings that asked for what always holds.
+const DELETED: [&str; 2] = ["no_fallback", "real_only"];
+
 /// Returns the name of an option in the file. Returns `None` for hidden options and confirmations, which can only be
 /// typed.
 #[must_use]
@@ -128,6 +131,10 @@ pub fn advice(
             }
             _ => format!("use `{new}` in the block of the command"),
         });
+    }
+
+    if DELETED.contains(&name) {
+        return Some("remove it, because that is the default now".to_owned());
     }
 
     let users = options.iter().filter(|(_, option, _)| option == name);

@@ -72,6 +72,9 @@ impl ResourceCollector {
                 Ok(expanded) => {
                     if let ExpandedInstances::Unknown(unknown) = expanded.as_ref() {
                         self.add_unknown(&format!("{address}[*]"), unknown, &declared.site);
+                        if let Some(absent) = instance.absent_module(name, declared) {
+                            self.add_unknown(&address, &absent, &declared.site);
+                        }
                     }
                     for child in expanded.instances() {
                         match child {

@@ -197,6 +197,9 @@ module "servers" {
     }
     let (_, printed) = rehearse(dir.path(), &["lint"], &[]);
     assert!(printed.starts_with("inconclusive: a module"), "{printed}");
+    let counted = call.replace("count_of = 3", "count = var.n") + "variable \"n\" {}\n";
+    let counted = folder(&[("main.tf", &counted)]);
+    assert_eq!(rehearse(counted.path(), &["lint"], &[]).0, Some(31));
     assert!(
         !printed.contains("0 errors") && printed.contains("terraform get"),
         "{printed}"

@@ -234,7 +234,7 @@ impl<'t> Trial<'t> {
         assert_eq!(of_junit, code, "{label}: {junit}");
 
         let (colour, words) = match code {
-            0 => ("passed", ["passed"; 2]),
+            0 => ("passed", ["passed", "accepted"]),
             30 => ("failed", ["failed"; 2]),
             _ => ("inconclusive", ["inconclusive", "not tested"]),
         };

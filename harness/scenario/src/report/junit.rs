@@ -76,7 +76,7 @@ pub(crate) fn suite(cases: &[JunitCase<'_>]) -> String {
             .filter(|case| case.element() == Some(element))
             .count()
     };
-    let seconds: f64 = cases.iter().map(|case| case.took_ms / 1000.0).sum();
+    let seconds: f64 = cases.iter().map(JunitCase::seconds).sum();
     let mut xml = String::from("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n");
     xml.push_str(&format!(
         "<testsuite name=\"rehearse\" tests=\"{}\" failures=\"{}\" errors=\"{}\" skipped=\"{}\" \
@@ -101,12 +101,17 @@ impl JunitCase<'_> {
         }
     }
 
+    /// The sum of no times is `-0.0`.
+    fn seconds(&self) -> f64 {
+        self.took_ms.abs() / 1000.0
+    }
+
     fn to_xml(&self) -> String {
         let head = format!(
             "  <testcase classname=\"{}\" name=\"{}\" time=\"{:.3}\">",
             escape(self.class),
             escape(&self.name),
-            self.took_ms / 1000.0
+            self.seconds()
         );
         let reason = escape(&self.reason);
         let body = match self.element() {

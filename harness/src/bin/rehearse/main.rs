@@ -33,7 +33,7 @@ use print::output::{self, OutputFormat};
 /// A cluster has 3 servers and 3 clients in Docker, with mutual TLS, a gossip key and ACLs. A
 /// scenario is a script that breaks it, and checks what happens. docs/commands.md lists every option.
 ///
-/// Exit codes: 0 passed (some may be skipped); 1 a bug in rehearse; 2 wrong command line or input; 10 a problem of this
+/// Exit codes: 0 all that you named ran, and nothing went wrong; 1 a bug in rehearse; 2 wrong command line or input; 10 a problem of this
 /// machine (Docker, disk, network); 20 the cluster did not come up; 30 failed; 31 inconclusive, or
 /// a run was interrupted; 40 differences or findings; 130 another command was interrupted. `top`, `ui`,
 /// `report serve`, and `proxy` without a command, run until they are interrupted, and exit with 0.

@@ -51,18 +51,9 @@ impl ModuleInstance {
             self.prefix,
             key.as_ref().map(ToString::to_string).unwrap_or_default()
         );
-        let source = declared
-            .argument("source")
-            .map(|(source, origin)| eval_or_unknown(&source.value, origin, scope));
-        let source = source
-            .and_then(|source| source.to_text())
-            .unwrap_or_default();
-        let Some((path, dir)) = self.module_folder(name, declared, &source) else {
-            return Ok(CalledModule::NotRead(Unknown::of(
-                Why::RemoteModule,
-                format!("{address} (source `{source}`)"),
-                declared.site.clone(),
-            )));
+        let (path, dir) = match self.find_module(name, declared, scope, &address) {
+            Ok(found) => found,
+            Err(unknown) => return Ok(CalledModule::NotRead(unknown)),
         };
         if self.depth >= DEPTH_MAX {
             return Err(fault(
@@ -90,6 +81,36 @@ impl ModuleInstance {
         let (prefix, weak) = (child.prefix.clone(), Rc::downgrade(&child));
         self.shared.instances.borrow_mut().insert(prefix, weak);
         Ok(CalledModule::Read(child))
+    }
+
+    /// Returns why a module could not be read, whatever its instances are.
+    pub(crate) fn absent_module(
+        &self,
+        name: &str,
+        declared: &DeclaredItem<Block>,
+    ) -> Option<Unknown> {
+        let address = format!("{}module.{name}", self.prefix);
+        self.find_module(name, declared, &self.scope(), &address)
+            .err()
+    }
+
+    fn find_module(
+        &self,
+        name: &str,
+        declared: &DeclaredItem<Block>,
+        scope: &Scope<'_>,
+        address: &str,
+    ) -> Result<(String, PathBuf), Unknown> {
+        let source = declared
+            .argument("source")
+            .map(|(source, origin)| eval_or_unknown(&source.value, origin, scope));
+        let source = source
+            .and_then(|source| source.to_text())
+            .unwrap_or_default();
+        self.module_folder(name, declared, &source).ok_or_else(|| {
+            let what = format!("{address} (source `{source}`)");
+            Unknown::of(Why::RemoteModule, what, declared.site.clone())
+        })
     }
 
     /// Returns the folder of a called module: as in `path.module`, and relative to the current folder.

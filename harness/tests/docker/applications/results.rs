@@ -220,6 +220,8 @@ async fn a_rejected_file_gets_its_result_without_a_cluster() {
     .await;
     assert_eq!(code, 0, "{text}");
     assert_line(&text, &["accepted: `web:invalid`", "cuont"]);
+    assert_line(&text, &["jobs: 0 passed, 1 accepted"]);
+    assert_line(&read("junit.xml"), &["name=\"web\"", "<skipped"]);
 }
 
 async fn only_a_substitute_that_the_old_version_lacked_excuses_a_change() {

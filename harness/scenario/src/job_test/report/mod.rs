@@ -104,13 +104,24 @@ impl<'r> JobTestTable<'r> {
         }
     }
 
-    /// Counts all three results.
+    /// Counts the results. That of jobs which have stopped at an accepted failure is rare.
     pub(crate) fn tally(&self) -> String {
-        let results = [JobResult::Passed, JobResult::Failed, JobResult::NotTested];
-        let counts = results.map(|result| {
-            let rows = self.rows.iter().filter(|row| row.result() == result);
-            format!("{} {result}", rows.count())
-        });
+        let mut counts = Vec::new();
+        for result in [
+            JobResult::Passed,
+            JobResult::Accepted,
+            JobResult::Failed,
+            JobResult::NotTested,
+        ] {
+            let count = self
+                .rows
+                .iter()
+                .filter(|row| row.result() == result)
+                .count();
+            if count > 0 || result != JobResult::Accepted {
+                counts.push(format!("{count} {result}"));
+            }
+        }
         match self
             .rows
             .iter()
@@ -170,7 +181,14 @@ impl<'r> JobTestTable<'r> {
                 rows.retain(|row| row.excuse() == excuse);
                 (worst, excuse.unwrap_or("not tested"), names(&rows))
             }
-            (Verdict::Passed, true) => (worst, "passed", jobs),
+            (Verdict::Passed, true) => {
+                let mut passed = self.rows_with(worst);
+                passed.retain(|row| row.result() == JobResult::Passed);
+                match passed[..] {
+                    [] => (worst, "accepted", jobs),
+                    _ => (worst, "passed", names(&passed)),
+                }
+            }
         }
     }
 
@@ -235,6 +253,7 @@ impl<'r> JobTestTable<'r> {
     pub fn junit(&self) -> String {
         let cases = self.rows.iter().map(|row| {
             let verdict = self.outcomes.counts_as(row);
+            let verdict = verdict.filter(|_| row.result() != JobResult::Accepted);
             let cells = row.cells(true);
             crate::report::junit::JunitCase {
                 class: self.engine_label(),

@@ -19,6 +19,8 @@ use crate::report::{FullReport, Verdict};
 pub enum JobResult {
     /// Its own programs have got through all its runs, apart from what the user has accepted.
     Passed,
+    /// It has stopped at a failure that the user has accepted.
+    Accepted,
     NotTested,
     Failed,
 }
@@ -27,7 +29,7 @@ impl JobResult {
     /// Returns the verdict that has the same colour and the same exit code.
     pub fn verdict(self) -> Verdict {
         match self {
-            Self::Passed => Verdict::Passed,
+            Self::Passed | Self::Accepted => Verdict::Passed,
             Self::NotTested => Verdict::Inconclusive,
             Self::Failed => Verdict::Failed,
         }
@@ -38,6 +40,7 @@ impl fmt::Display for JobResult {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Passed => "passed",
+            Self::Accepted => "accepted",
             Self::NotTested => "not tested",
             Self::Failed => "failed",
         })
@@ -80,7 +83,7 @@ impl JobOutcome {
                 JobResult::NotTested
             }
             Evidence::Works if self.now.has_started => JobResult::Passed,
-            Evidence::Abandoned if self.now.reason.is_none() => JobResult::Passed,
+            Evidence::Abandoned if self.now.reason.is_none() => JobResult::Accepted,
             _ => JobResult::NotTested,
         }
     }

@@ -37,6 +37,9 @@ pub fn index_page(
             let lead = format!("{word}: {}<br>{tally}", escaped_with_code(&subject));
             (of_jobs, word, lead)
         }
+        Some((Verdict::Passed, word, _)) if verdict == Verdict::Passed => {
+            (verdict, word, tally.clone())
+        }
         // What did not run is not grey, like that which was left out.
         _ if verdict == Verdict::Skipped => (Verdict::Inconclusive, verdict.word(), tally.clone()),
         _ => (verdict, verdict.word(), tally.clone()),

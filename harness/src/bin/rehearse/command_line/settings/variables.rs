@@ -47,6 +47,7 @@ mod tests {
     fn a_variable_that_sets_nothing_is_an_error_that_says_what_to_use() {
         for (name, advice) in [
             ("KEEP_FAILED", "use `REHEARSE_KEEP`"),
+            ("REAL_ONLY", "remove it"),
             ("NOTES", "use `REHEARSE_VERBOSE`"),
             ("ALL", "use `REHEARSE_VERBOSE`"),
             ("JOB_WITHIN", "use `REHEARSE_JOB_TIMEOUT`"),

@@ -11,7 +11,7 @@ use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
-use rehearse_plan::aws::AwsCluster;
+use rehearse_plan::aws::{AwsCluster, not_downloaded};
 use rehearse_plan::job_check::{
     self, CheckOptions, CheckedJobFile, JobFindingSeverity, JobFindingSubject, JobSourceText,
 };
@@ -170,7 +170,11 @@ fn read_aws(dir: &Path, args: &JobCheckArgs) -> Result<AwsCluster, Failure> {
     };
     let configuration =
         rehearse_terraform::read(dir, &inputs).map_err(|error| unreadable(&error, "--with-var"))?;
-    Ok(AwsCluster::of(&configuration, dir))
+    let cluster = AwsCluster::of(&configuration, dir);
+    match not_downloaded(&cluster) {
+        Some(why) => Err(Failure::not_passed(Exit::Inconclusive, escape::line(&why))),
+        None => Ok(cluster),
+    }
 }
 
 /// Moves the findings to where their lines were written. Returns a line for each, and an excerpt for each error.

@@ -168,7 +168,14 @@ fn jobs(args: &LintArgs) -> Result<Vec<JobFileToCheck>, Failure> {
             let reason = is_job_file(file).err();
             reason.filter(|reason| names_all || *reason != UnreadFileReason::NoJob)
         }));
-        for job in JobFileToCheck::find(path).map_err(Failure::input)? {
+        let found = JobFileToCheck::find(path).map_err(Failure::input)?;
+        if found.is_empty() && args.job.contains(path) {
+            return Err(Failure::input_line(&format!(
+                "`{}` has no job file",
+                path.display()
+            )));
+        }
+        for job in found {
             if !jobs.iter().any(|known| known.path == job.path) {
                 jobs.push(job);
             }
