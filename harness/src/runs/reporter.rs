@@ -299,7 +299,8 @@ impl Reporter {
         }
 
         let findings = reports.iter().flat_map(|report| &report.findings);
-        if reports.iter().all(|report| !report.not_run)
+        // After a failure, the runs that would need an entry may be missing.
+        if verdict == Verdict::Passed
             && let Some(note) = jobs
                 .criteria
                 .note_on_unused(findings.chain(jobs.findings()))
