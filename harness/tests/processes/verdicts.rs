@@ -344,6 +344,13 @@ async fn a_skip_counts_if_the_scenario_was_named_and_that_is_not_accepted() {
             .read("junit.xml")
             .contains(r#"errors="0" skipped="1""#)
     );
+
+    // Nor does the pass stay the last result after a command that cannot read the scenario.
+    let compare = "compare target/rehearsals target/rehearsals";
+    assert_eq!(trial.command(compare, &[]).await.0, 0);
+    std::fs::write(trial.path("scenarios/small.scenario.hcl"), "scenario {").unwrap();
+    assert_eq!(trial.command("run small", &[]).await.0, 2);
+    assert_eq!(trial.command(compare, &[]).await.0, 31);
 }
 
 async fn a_command_locks_its_reports_and_is_an_error_in_junit_until_it_ends() {

@@ -61,7 +61,7 @@ impl Trial {
             let abandoned = reason.jobs().map(accept::abandoned);
             return Self {
                 evidence: Evidence::Abandoned,
-                findings: abandoned.chain([reason.clone()]).collect(),
+                findings: [reason.clone()].into_iter().chain(abandoned).collect(),
                 ..Self::default()
             };
         }

@@ -9,14 +9,16 @@ use nomad_harness::fleet::FleetRuns;
 use nomad_harness::from::values;
 use nomad_harness::job_test::JobsUnderTest;
 use nomad_harness::live_runs::LiveRunRequest;
-use nomad_harness::runs::{self, ClusterSource, Reporter, RunOptions, ScenarioRun, repeat_command};
+use nomad_harness::runs::{
+    self, ClusterSource, Reporter, RunOptions, ScenarioRun, SelectedScenarios, repeat_command,
+};
 use rehearse_cluster::process::RuntimeChoice;
 use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
 use rehearse_scenario::compare::LastResults;
 use rehearse_scenario::job_test::takes_jobs;
 use rehearse_scenario::runner::UserAgentConfig;
-use rehearse_scenario::scenario::{JOB_TEMPLATE, Scenario, built_in};
+use rehearse_scenario::scenario::{APP_SCENARIOS, JOB_START, JOB_TEMPLATE, Scenario, built_in};
 
 use crate::command_line::demonstration::is_demonstration;
 use crate::command_line::repeat;
@@ -130,7 +132,11 @@ pub async fn run(mut args: RunArgs, context: &Context) -> Result<ExitCode, Failu
         lists::print_scenarios(&args.which.read()?, context.format);
         return Ok(ExitCode::SUCCESS);
     }
-    let mut scenarios = read_scenarios(&mut args, context)?;
+    let scripts = args.which.scripts()?;
+    if !dry_run {
+        forget_results(&args, &scripts)?;
+    }
+    let mut scenarios = read_scenarios(&mut args, &scripts, context)?;
     check_combination(&args, live)?;
     check_commands(&args, &scenarios)?;
     let mut jobs_under_test = read_jobs(&args, &mut scenarios, live, context)?;
@@ -146,10 +152,6 @@ pub async fn run(mut args: RunArgs, context: &Context) -> Result<ExitCode, Failu
             return Ok(app::finish_without_run(jobs, &args.report, context));
         }
         runs = nomad_harness::job_test::plan_app(runs, jobs, live);
-    }
-    if !dry_run {
-        let names = runs.iter().map(|run| run.scenario.name.as_str());
-        LastResults::begin_runs(&args.report, names).map_err(Failure::environment)?;
     }
     if args.fleet.fleet {
         return spread(&args, runs, first_seed, context).await;
@@ -186,6 +188,15 @@ pub async fn run(mut args: RunArgs, context: &Context) -> Result<ExitCode, Failu
         announce_all(scenarios.len(), jobs_under_test.is_some());
     }
     run_here(&args, runs, jobs_under_test.as_ref(), context).await
+}
+
+/// From here on, no error may leave an earlier pass of these scenarios as their last result.
+fn forget_results(args: &RunArgs, scripts: &SelectedScenarios) -> Result<(), Failure> {
+    let is_app = args.which.selection(true).mode().is_app();
+    let names = scripts.all.iter().map(|(script, _)| script.name.as_str());
+    // The other scenarios of `app` depend on the jobs.
+    let names = names.filter(|name| !is_app || *name == JOB_START || !APP_SCENARIOS.contains(name));
+    LastResults::begin_runs(&args.report, names).map_err(Failure::environment)
 }
 
 fn announce_all(scenarios: usize, has_jobs: bool) {
@@ -236,6 +247,7 @@ fn read_jobs(
 /// Reads the scenarios. Each `--var` goes to the scenarios and to the configuration that declare it.
 fn read_scenarios(
     args: &mut RunArgs,
+    scripts: &SelectedScenarios,
     context: &Context,
 ) -> Result<Vec<(String, Scenario)>, Failure> {
     let mut declared = Vec::new();
@@ -249,7 +261,7 @@ fn read_scenarios(
         args.boot = BootArgs::default();
     }
     let selection = args.which.selection(args.watched.has_jobs());
-    selection.scenarios(&args.which.scripts()?, &declared)
+    selection.scenarios(scripts, &declared)
 }
 
 /// With the user's jobs, `cluster-upgrade` goes on with the clients. That takes a cluster without the snapshot.
