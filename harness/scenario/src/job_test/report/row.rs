@@ -82,6 +82,9 @@ impl JobOutcome {
                 return details;
             }
             (Evidence::Works | Evidence::Unproven, _) => {}
+            (Evidence::NotRun, _) if now.has_started => {
+                return vec!["one of its runs did not take place".to_owned()];
+            }
             (Evidence::Pending | Evidence::NotRun, _) => return vec!["not run".to_owned()],
             (Evidence::Abandoned, _) => return vec!["did not run to its end".to_owned()],
             (_, Some(cause)) => {
