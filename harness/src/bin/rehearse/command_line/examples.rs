@@ -54,7 +54,7 @@ pub const EXAMPLES: &[(&str, &str)] = &[
     ("sweep", "rehearse sweep --images"),
     ("doctor", "rehearse doctor"),
     ("plan", "rehearse plan terraform/ --var-file my.tfvars"),
-    ("lint", "rehearse lint terraform/ --fail-on broken"),
+    ("lint", "rehearse lint terraform/"),
     (
         "lever",
         "rehearse lever stop server-2 --target aws --attach cluster.json",
