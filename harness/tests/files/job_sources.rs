@@ -63,11 +63,11 @@ fn a_job_is_read_from_standard_input() {
 
 fn a_job_whose_task_fails_is_refused_without_a_cluster() {
     let job = JOB.replace("COUNT", "").replace("command", "comand");
-    for command in ["job check", "job test --engine simulator"] {
+    for (command, expected) in [("job check", 2), ("job test --engine simulator", 30)] {
         let line = format!("DOCKER_HOST=unix://$PWD/absent.sock rehearse {command} a.nomad");
         let (code, text) = shell(&[("a.nomad", &job)], &line);
         assert!(
-            code == Some(2) && text.contains("but the task fails"),
+            code == Some(expected) && text.contains("but the task fails"),
             "{text}"
         );
     }

@@ -48,7 +48,7 @@ fn a_mistake_is_reported_at_the_line_of_its_template() {
     let typo = "sed s/driver/drivr/ jobs/web.nomad >edited; mv edited jobs/web.nomad";
     for options in all_commands() {
         let (code, text) = since(TEMPLATES, typo, &options);
-        assert_eq!(code, Some(2), "{options}: {text}");
+        assert_eq!(code, Some(30), "{options}: {text}");
         assert!(text.contains("jobs/web.nomad:5:2: "), "{options}: {text}");
         assert!(
             text.contains("::error file=jobs/web.nomad,"),
@@ -128,5 +128,5 @@ fn a_command_that_fails_or_misses_jobs_is_reported() {
     let job = "job \"a\" {\n  tipe = \"X\"\n}\n";
     let without_git = "rehearse job test a.tpl --engine simulator --render 'sed s/X/batch/ a.tpl'";
     let (code, text) = shell(&[("a.tpl", job)], without_git);
-    assert!(code == Some(2) && text.contains("a.tpl:2:3: "), "{text}");
+    assert!(code == Some(30) && text.contains("a.tpl:2:3: "), "{text}");
 }

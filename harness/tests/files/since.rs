@@ -235,7 +235,7 @@ fn a_file_that_is_no_job_any_more_is_rejected() {
             let change = format!("sed \"{edit}\" {file} >edited; mv edited {file}");
             let (code, text) = since(&format!("job web 1 >{file}"), &change, "jobs");
             assert!(
-                code == Some(2) && !text.contains("deleted"),
+                code == Some(30) && !text.contains("deleted"),
                 "{edit}: {text}"
             );
             assert!(
@@ -264,7 +264,7 @@ fn a_job_in_json_is_rejected_as_by_the_check() {
     let change = format!("printf '\\357\\273\\277%s' '{job}' >jobs/web.json");
     let (code, text) = since(&before, &change, "jobs");
     assert!(
-        code == Some(2) && text.contains("byte order mark"),
+        code == Some(30) && text.contains("byte order mark"),
         "{text}"
     );
     let (code, text) = since(&before, &format!("echo ' {job}' >jobs/web.json"), "jobs");

@@ -69,7 +69,7 @@ async fn each_job_gets_its_own_answer() {
         &[SINGLE, NO_RESTART, BASH, (ARGS, once)],
     );
     let (code, text) = run(&sandbox, &[&["app"], &SMALL[..]].concat()).await;
-    assert_eq!(code, 2, "{text}");
+    assert_eq!(code, 30, "{text}");
     for line in [
         &["good ", "passed", "start, rollout, restart", "paused for"][..],
         &["typo ", "failed", "start", "typo.nomad:6"],
