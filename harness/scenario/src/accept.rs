@@ -78,6 +78,7 @@ impl ConcernKind {
         matches!(
             self,
             Self::Outage
+                | Self::WrongResponse
                 | Self::Crash
                 | Self::Unhealthy
                 | Self::Unplaced

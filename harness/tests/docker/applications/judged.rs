@@ -341,10 +341,7 @@ fn a_failure_is_accepted_by_its_own_entries_and_by_no_others() {
 
         // With an entry for requests, the step that stops a load would not have failed.
         let mut loads = value["seen"]["sent"].as_array().unwrap().iter();
-        if loads.all(|load| load["breach"].is_null())
-            && !own.is_empty()
-            && case.name != "wrong-answer"
-        {
+        if loads.all(|load| load["breach"].is_null()) && !own.is_empty() {
             assert_eq!(with(own), Verdict::Passed, "{}", case.name);
         }
     }

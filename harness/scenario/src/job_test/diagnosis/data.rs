@@ -300,7 +300,7 @@ mod tests {
             "/var/log/nginx/access",
             "/etc/nginx/conf.d/default.conf",
             "/usr/lib/python3.11/http/__pycache__/server.cpython-311.pyc",
-            "/root/.cache/pip/http",
+            "/home/app/.cache/pip/http",
         ] {
             assert!(is_temporary(path), "{path}");
         }
