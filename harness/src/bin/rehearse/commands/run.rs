@@ -236,7 +236,9 @@ fn read_jobs(
     jobs_under_test.changes_templates = !exists && has(JOB_TEMPLATE);
     add_client_upgrade(scenarios);
     if context.invocation.is_typed("job")
-        && !scenarios.iter().any(|(_, scenario)| takes_jobs(scenario))
+        && !scenarios
+            .iter()
+            .any(|(_, scenario)| takes_jobs(scenario) || runs::checks_agent_files(scenario))
     {
         let problem = "`--job` has no effect here: none of these scenarios has a sample service that your jobs could replace";
         return Err(Failure::input(problem).hint("rehearse job test DIR"));
