@@ -72,7 +72,6 @@ pub enum FailureKind {
 
 impl Failure {
     /// Returns what has gone wrong.
-    #[must_use]
     pub fn kind(&self) -> FailureKind {
         match self.code {
             Exit::WrongInput => FailureKind::WrongInput,
@@ -91,7 +90,6 @@ impl Failure {
 #[error("{}", .0.iter().map(|(message, _)| message.as_str()).collect::<Vec<_>>().join("\n"))]
 struct InFiles(Vec<(String, Option<String>)>);
 
-#[doc(hidden)]
 impl Failure {
     /// A problem of this machine: Docker, disk, network.
     pub fn environment(error: impl Into<Box<dyn Error + Send + Sync>>) -> Self {
@@ -238,7 +236,6 @@ impl Error for Failure {
 }
 
 /// For a live cluster, convert it to an `AttachError` first, which adds hints.
-#[doc(hidden)]
 impl From<ApiError> for Failure {
     fn from(error: ApiError) -> Self {
         Self::environment(error)

@@ -26,7 +26,6 @@ pub const PREFIX: &str = "REHEARSE_";
 /// cluster only as a positional argument.
 pub const CLUSTER: &str = "cluster";
 /// The only block that is no command.
-#[doc(hidden)]
 pub const SUPPORTING_JOB: &str = "supporting_job";
 
 /// `run --check` names a command. The flag `--check` of other commands is harmless.
@@ -69,7 +68,6 @@ const DELETED: [&str; 2] = ["no_fallback", "real_only"];
 
 /// Returns the name of an option in the file. Returns `None` for hidden options and confirmations, which can only be
 /// typed.
-#[must_use]
 pub fn settable_key(arg: &Arg) -> Option<String> {
     let long = arg.get_long()?;
     let is_usual = !["help", "version"].contains(&long) && !arg.is_hide_set();
@@ -78,14 +76,12 @@ pub fn settable_key(arg: &Arg) -> Option<String> {
 
 /// Returns the environment variable that sets an option of a command, e.g. `REHEARSE_NOMAD_VERSION` for
 /// `--nomad-version`.
-#[must_use]
 pub fn variable(command: &[String], arg: &Arg) -> Option<String> {
     let key = settable_key(arg).filter(|key| reaches(&[], command, key))?;
     Some(PREFIX.to_owned() + &key.to_uppercase())
 }
 
 /// Returns whether a key in a block applies to a command. The top of the file is the empty block.
-#[must_use]
 pub fn reaches(block: &[String], command: &[String], key: &str) -> bool {
     command.starts_with(block) && block.len() >= required_block(command, key).len()
 }
@@ -99,7 +95,6 @@ fn required_block(command: &[impl AsRef<str>], key: &str) -> &'static [&'static 
 }
 
 /// Returns the key to use in place of a name that sets nothing.
-#[must_use]
 pub fn replacement(name: &str) -> Option<&'static str> {
     let found = REPLACED.iter().find(|(old, ..)| *old == name);
     found.map(|(_, new, _)| *new)
@@ -113,7 +108,6 @@ fn in_block(block: &[&str], key: &str) -> String {
 
 /// Says what to use in place of a name that sets nothing in a block, unless it is only misspelt. `written` turns a key
 /// into its form in the file or the environment.
-#[must_use]
 pub fn advice(
     name: &str,
     command: &Command,
@@ -151,7 +145,6 @@ pub fn advice(
 }
 
 /// Returns the name of an option in the file, e.g. `nomad_version` for `nomad-version`.
-#[must_use]
 pub fn key(long: &str) -> String {
     long.replace('-', "_")
 }
@@ -170,7 +163,6 @@ pub struct ProjectSetting {
 }
 
 /// All that `rehearse.hcl` has.
-#[doc(hidden)]
 pub struct ProjectFile {
     pub settings: Vec<ProjectSetting>,
     pub supporting_jobs: Vec<SupportingJobBlock>,
@@ -182,7 +174,6 @@ pub struct ProjectFile {
 pub struct SettingsError(pub Vec<String>);
 
 /// Returns the text that the file sets for a key outside of all blocks, if the file can be parsed.
-#[must_use]
 pub fn top_level_text(text: &str, key: &str) -> Option<String> {
     let body = text::parse_body(text).ok()?;
     let value = &body.get_attribute(key)?.value;
@@ -206,7 +197,6 @@ pub fn read(
 }
 
 /// Like [`read`], with the line and the column of each problem as numbers.
-#[doc(hidden)]
 pub fn read_with_positions(
     file: &str,
     text: &str,
@@ -473,8 +463,6 @@ fn unknown(name: &str, command: &Command, path: &[String]) -> String {
 }
 
 /// Returns the options that can be set for a command and its subcommands, each with the path of its command and its key.
-#[doc(hidden)]
-#[must_use]
 pub fn options_below<'c>(
     command: &'c Command,
     path: &[String],

@@ -140,7 +140,6 @@ impl DevAgent {
     }
 
     /// Returns which program runs in the container. Show it beside any results.
-    #[must_use]
     pub fn engine(&self) -> &EngineInfo {
         &self.program.info
     }

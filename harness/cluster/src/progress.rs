@@ -69,7 +69,6 @@ impl std::fmt::Debug for ProgressReporter {
 
 impl ProgressReporter {
     /// Calls `listener` for each event.
-    #[must_use]
     pub fn new(listener: impl Fn(ProgressEvent) + Send + Sync + 'static) -> Self {
         Self {
             listener: Arc::new(listener),
@@ -78,8 +77,6 @@ impl ProgressReporter {
     }
 
     /// Chooses whether the known bugs and vulnerabilities of Nomad's version are reported.
-    #[doc(hidden)]
-    #[must_use]
     pub fn with_advisories(self, wants_advisories: bool) -> Self {
         Self {
             wants_advisories,
@@ -88,8 +85,6 @@ impl ProgressReporter {
     }
 
     /// Returns a reporter that passes on only the events that `is_wanted` accepts.
-    #[doc(hidden)]
-    #[must_use]
     pub fn filtered(
         &self,
         is_wanted: impl Fn(&ProgressEvent) -> bool + Send + Sync + 'static,
@@ -104,7 +99,6 @@ impl ProgressReporter {
     }
 
     /// Ignores all events.
-    #[must_use]
     pub fn silent() -> Self {
         Self::new(drop)
     }

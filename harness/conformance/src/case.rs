@@ -74,7 +74,6 @@ pub struct ConformanceCase {
 
 impl ConformanceCase {
     /// Returns whether the law's name or its topic contains this text.
-    #[must_use]
     pub fn is_named(&self, text: &str) -> bool {
         self.name.contains(text) || self.section.contains(text)
     }
@@ -130,7 +129,6 @@ impl ConformanceCase {
     }
 
     /// Returns the reason if the law does not apply to a version.
-    #[must_use]
     pub fn exempt(&self, version: &Version) -> Option<String> {
         let version_of = |(major, minor, patch): (u64, u64, u64)| Version::new(major, minor, patch);
         if let Some(since) = self.since.map(version_of).filter(|since| version < since) {

@@ -57,7 +57,6 @@ pub use run::{ConformanceAborted, ConformanceOptions, check, run};
 pub use score::{CaseOutcome, CaseVerdict, ConformanceScore, Counts};
 
 /// Returns all cases, grouped by the part of Nomad that they are about.
-#[must_use]
 pub fn cases() -> Vec<ConformanceCase> {
     [
         status::CASES,

@@ -69,7 +69,6 @@ pub struct Counts {
 
 impl Counts {
     /// Returns how many laws apply to this version.
-    #[must_use]
     pub fn binding(&self) -> usize {
         self.kept + self.broken + self.not_simulated
     }
@@ -90,13 +89,11 @@ impl Counts {
 
 impl ConformanceScore {
     /// Counts the outcomes.
-    #[must_use]
     pub fn counts(&self) -> Counts {
         Counts::of(self.outcomes.iter())
     }
 
     /// Returns whether every law that applies is kept, and nothing was left behind.
-    #[must_use]
     pub fn is_full(&self) -> bool {
         let counts = self.counts();
         counts.kept == counts.binding()
@@ -104,7 +101,6 @@ impl ConformanceScore {
     }
 
     /// Returns lines about the laws that are not kept, and about what was left behind.
-    #[must_use]
     pub fn problems(&self) -> String {
         let mut text = EscapedLines::default();
         for outcome in &self.outcomes {
@@ -127,7 +123,6 @@ impl ConformanceScore {
     }
 
     /// Returns a text with the broken laws and the score of each section.
-    #[must_use]
     pub fn text(&self) -> String {
         let mut text = EscapedLines::default();
         for (section, counts) in self.sections() {
@@ -143,7 +138,6 @@ impl ConformanceScore {
     }
 
     /// Returns the score in one line, with the name of the program.
-    #[must_use]
     pub fn sentence(&self) -> String {
         let counts = self.counts();
         format!(

@@ -53,14 +53,12 @@ pub use self::text::{ended, outcome, render};
 pub use self::usual::usual_configuration;
 
 /// Returns the missing programs, users and files that made the user data fail.
-#[must_use]
 pub fn all_missing(booted: &BootedMachine) -> BTreeSet<String> {
     booted.all_missing()
 }
 
 /// Returns files of the Nomad agent that the user data reads or changes, but that do not exist. The machine's own image
 /// must contain them.
-#[must_use]
 pub fn missing_agent_files(booted: &BootedMachine) -> BTreeSet<String> {
     let mut names = booted.first.lacking.clone();
     names.extend(booted.first.missing_users_and_files());
@@ -116,7 +114,6 @@ pub struct BootableMachine {
 
 impl BootableMachine {
     /// Returns a hash that only changes if the result of running the machine's user data could change.
-    #[must_use]
     pub fn fingerprint(&self, options: &BootOptions) -> String {
         let BootOptions {
             image,
@@ -130,14 +127,12 @@ impl BootableMachine {
     }
 
     /// Returns the host name that AWS gives the machine. It is derived from the address, not from the tag `Name`.
-    #[must_use]
     pub fn hostname(&self) -> String {
         let address = self.answers.get("address").map_or("", String::as_str);
         subjects::hostname(address)
     }
 
     /// Returns whether only user data configures the machine.
-    #[must_use]
     pub fn is_bare(&self) -> bool {
         let image_only = self.user_data.is_empty() && self.image.is_some();
         self.setup.is_empty() && !image_only
@@ -237,13 +232,11 @@ pub enum Again {
 
 impl BootedMachine {
     /// Returns whether a run failed.
-    #[must_use]
     pub fn fails(&self) -> bool {
         !self.is_well() || matches!(self.again, Again::Fails(_))
     }
 
     /// Returns whether the first run succeeded.
-    #[must_use]
     pub fn is_well(&self) -> bool {
         self.first.end == ScriptEnd::Exited(0)
     }

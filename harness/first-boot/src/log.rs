@@ -61,7 +61,6 @@ impl ShimCall {
     }
 
     /// Returns it as a readable line.
-    #[must_use]
     pub fn line(&self) -> String {
         let line = joined([&self.program].into_iter().chain(&self.words), " ").replace('\n', " ");
         if self.times == 1 {

@@ -52,7 +52,6 @@ pub struct FailedStart {
 }
 
 impl FailedStart {
-    #[must_use]
     pub fn is_end_of_consul(&self) -> bool {
         matches!(self.symptom, BootSymptom::ConsulEnded { .. })
     }

@@ -221,7 +221,6 @@ pub(super) fn unsupported(user_data: &str) -> Vec<String> {
 }
 
 /// Returns why no part of user data can be run; `None` if at least one can.
-#[must_use]
 pub fn nothing_to_run(user_data: &str) -> Option<String> {
     steps(user_data)
         .is_empty()
@@ -232,7 +231,6 @@ pub fn nothing_to_run(user_data: &str) -> Option<String> {
 }
 
 /// Returns whether user data seems to install Nomad or to create its user.
-#[must_use]
 pub fn installs_nomad(user_data: &str) -> bool {
     let installs = [
         "install",

@@ -11,7 +11,6 @@ use crate::container::waited_seconds;
 const CALLS_SHOWN: usize = 8;
 
 /// Returns the result as text.
-#[must_use]
 pub fn render(booted: &BootedMachine) -> String {
     let mut text = EscapedLines::default();
     write(booted, &mut text).expect("writing to memory does not fail");
@@ -105,14 +104,12 @@ fn write_calls(booted: &BootedMachine, text: &mut EscapedLines) -> std::fmt::Res
 }
 
 /// Returns how a run ended, and how long it took.
-#[must_use]
 pub fn ended(run: &ScriptRun) -> String {
     let took = run.millis as f64 / 1000.0;
     outcome_and_duration(run, &format!(" after {took:.1} s"))
 }
 
 /// Returns how a run ended, without its duration, so that equal failures of several machines can be combined.
-#[must_use]
 pub fn outcome(run: &ScriptRun) -> String {
     outcome_and_duration(run, "")
 }

@@ -70,7 +70,6 @@ const fn cve(
 
 /// Seen on 1.11.3. The changelog does not mention it: the fix is in `nomad/plan_apply.go`. No source says that
 /// an Enterprise build of 1.11 has it.
-#[doc(hidden)]
 pub const CRASH_ON_PURGE: Advisory = fault(
     AdvisoryKind::Broken,
     (1, 11, 2),
@@ -80,7 +79,6 @@ pub const CRASH_ON_PURGE: Advisory = fault(
 
 /// Seen on 1.9.7. The executor sets its `oom_score_adj` to 0, and calls a nil function if that fails (Nomad's pull
 /// request 26401).
-#[doc(hidden)]
 pub const CRASH_ON_OOM_SCORE: Advisory = fault(
     AdvisoryKind::Faulty,
     (1, 9, 2),
@@ -236,7 +234,6 @@ const ADVISORIES: &[Advisory] = &[
 
 impl Advisory {
     /// Returns what happens, with the CVE number of a vulnerability.
-    #[must_use]
     pub fn named(&self) -> String {
         match self.kind {
             AdvisoryKind::Cve(number) => format!("{} ({number})", self.what),
@@ -246,8 +243,6 @@ impl Advisory {
 
     /// Returns the first release after `version` without the problem; `None` if `version` does not have
     /// it.
-    #[doc(hidden)]
-    #[must_use]
     pub fn fixed_after(&self, version: &Version) -> Option<Version> {
         let this = (version.major, version.minor, version.patch);
         if this < self.first || this >= self.fixed {
@@ -276,7 +271,6 @@ fn release((major, minor, patch): Triple, enterprise: bool) -> Version {
 }
 
 /// Returns whether a version is an Enterprise build (`1.8.3+ent`, `1.8.3+ent.hsm`).
-#[must_use]
 pub fn is_enterprise(version: &Version) -> bool {
     version.build.as_str().split('.').next() == Some(ENTERPRISE)
 }
@@ -289,7 +283,6 @@ pub fn of(version: &Version, of: impl Fn(AdvisoryKind) -> bool) -> Vec<&'static 
 }
 
 /// Returns the first later release without any problem of these kinds.
-#[must_use]
 pub fn instead_of(version: &Version, of: impl Fn(AdvisoryKind) -> bool) -> Version {
     let mut instead = version.clone();
     // This ends, because each step leads to a later release.
@@ -306,13 +299,11 @@ pub fn instead_of(version: &Version, of: impl Fn(AdvisoryKind) -> bool) -> Versi
 }
 
 /// Returns whether it is a vulnerability.
-#[must_use]
 pub fn is_cve(kind: AdvisoryKind) -> bool {
     matches!(kind, AdvisoryKind::Cve(_))
 }
 
 /// Returns the beginning of a note if a version is newer than all known ones. The caller adds what follows from it.
-#[must_use]
 pub fn newer_than_known(version: &Version) -> Option<String> {
     let is_newer = version.cmp_precedence(&NEWEST).is_gt();
     is_newer.then(|| {
@@ -322,7 +313,6 @@ pub fn newer_than_known(version: &Version) -> Option<String> {
 
 /// Returns warnings for a release: one sentence about its bugs and one about its vulnerabilities, if it
 /// has any. For a release that is newer than all known ones, it says that they are unknown.
-#[must_use]
 pub fn cautions(version: &Version) -> Vec<String> {
     let unknown = newer_than_known(version)
         .map(|newer| format!("{newer}: its changes and its bugs are unknown"));

@@ -60,14 +60,12 @@ pub async fn describe(
 }
 
 /// Returns the log since the last start. Earlier errors do not matter.
-#[must_use]
 pub fn since_last_start(log: &str) -> &str {
     let start = log.rfind("==> Loaded configuration from");
     &log[start.unwrap_or(0)..]
 }
 
 /// Returns the cause in one line; `None` if the log does not contain one.
-#[must_use]
 pub fn cause(log: &str) -> Option<String> {
     let lines: Vec<&str> = log.lines().map(str::trim_end).collect();
     let found = crash(&lines)
@@ -78,8 +76,6 @@ pub fn cause(log: &str) -> Option<String> {
 }
 
 /// Returns the message with which an agent has refused its last start.
-#[doc(hidden)]
-#[must_use]
 pub fn refusal_to_start(log: &str) -> Option<String> {
     let lines: Vec<&str> = since_last_start(log).lines().map(str::trim_end).collect();
     printed_error(&lines).map(|error| escape::words(&in_one_line(&error)).to_string())
@@ -104,8 +100,6 @@ fn crash(lines: &[&str]) -> Option<String> {
 }
 
 /// Returns whether Nomad has panicked since its last start. A `fatal error` of Go may be a lack of memory or threads.
-#[doc(hidden)]
-#[must_use]
 pub fn has_panicked(log: &str) -> bool {
     since_last_start(log)
         .lines()

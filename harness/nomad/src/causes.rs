@@ -1,7 +1,6 @@
 //! Formats an error and its causes in one line.
 
 /// Returns the texts of an error and its causes, separated by colons.
-#[must_use]
 pub fn with_causes(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
     let mut cause = error.source();
@@ -14,8 +13,6 @@ pub fn with_causes(error: &dyn std::error::Error) -> String {
 
 /// Returns an error, its causes and a hint, each on its own line. A test prints the `Debug` form of the error that it
 /// returns, so the errors that tests get use this.
-#[doc(hidden)]
-#[must_use]
 pub fn in_lines(error: &dyn std::error::Error, hint: Option<&str>) -> String {
     let mut text = error.to_string();
     let mut printed = text.clone();

@@ -37,12 +37,9 @@ pub struct Environment {
 }
 
 /// The variable with the path of the Docker daemon's socket on the daemon's own host.
-#[doc(hidden)]
 pub const DOCKER_SOCKET: &str = "REHEARSE_DOCKER_SOCKET";
 
 /// Returns `$DOCKER_CERT_PATH`, for which [`Environment`] cannot get a field either.
-#[doc(hidden)]
-#[must_use]
 pub fn docker_cert_path() -> Option<PathBuf> {
     path_variable("DOCKER_CERT_PATH")
 }
@@ -159,7 +156,6 @@ fn with_home(path: String, home: Option<&std::path::Path>) -> PathBuf {
 
 impl Environment {
     /// Reads the environment of this process.
-    #[must_use]
     pub fn of_process() -> Self {
         let home = path_variable("HOME").or_else(std::env::home_dir);
         let mut aws = AwsEnvironment::read(text_variable, home.as_deref());
@@ -186,20 +182,17 @@ impl Environment {
     }
 
     /// Returns the first executable file with this name on `$PATH`.
-    #[must_use]
     pub fn find_program(&self, name: &str) -> Option<PathBuf> {
         program_in(self.path.as_ref()?, name)
     }
 }
 
 /// Reads an environment variable. An empty one is not set.
-#[doc(hidden)]
 pub fn text_variable(key: &str) -> Option<String> {
     std::env::var(key).ok().filter(|value| !value.is_empty())
 }
 
 /// Like [`text_variable`], but the value need not be UTF-8.
-#[doc(hidden)]
 pub fn path_variable(key: &str) -> Option<PathBuf> {
     std::env::var_os(key)
         .filter(|value| !value.is_empty())
@@ -224,7 +217,6 @@ fn program_in(path: &OsStr, name: &str) -> Option<PathBuf> {
 }
 
 /// Returns whether the path is an executable file.
-#[must_use]
 pub fn is_executable(path: &std::path::Path) -> bool {
     use std::os::unix::fs::PermissionsExt as _;
     std::fs::metadata(path)

@@ -38,13 +38,11 @@ fn put(text: &mut String, more: std::fmt::Arguments<'_>) {
 
 /// Escapes text for a line on a terminal or in the log of a build. It stays on one line and cannot
 /// contain control codes.
-#[must_use]
 pub fn line(text: &str) -> String {
     workflow(&visible(text, &[]))
 }
 
 /// Escapes text for a part of a line, e.g. the cause of an error. Several lines are joined with spaces.
-#[must_use]
 pub fn words(text: &str) -> String {
     let words: Vec<&str> = text.split_whitespace().collect();
     visible(&words.join(" "), &[])
@@ -52,7 +50,6 @@ pub fn words(text: &str) -> String {
 
 /// Escapes text with several lines for a terminal or the log of a build. The line ends must be ours:
 /// text from others must be escaped with [`line`] first.
-#[must_use]
 pub fn lines(text: &str) -> String {
     // The line ends of Windows are also accepted.
     let text = visible(&text.replace("\r\n", "\n"), &['\n', '\t']);
@@ -63,7 +60,6 @@ pub fn lines(text: &str) -> String {
 }
 
 /// Returns one line for each text.
-#[must_use]
 pub fn joined(texts: &[String]) -> String {
     let texts = texts.iter().map(|text| line(text));
     texts.collect::<Vec<_>>().join("\n")
@@ -87,7 +83,6 @@ impl EscapedLines {
     }
 
     /// Returns all lines, each with a line end.
-    #[must_use]
     pub fn into_text(self) -> String {
         self.0
     }
@@ -95,7 +90,6 @@ impl EscapedLines {
 
 /// Escapes a line for the log of a build. GitHub (`::error::`, `##[error]`) and other build servers
 /// (`##vso[`, `##teamcity[`) execute some lines as commands. A backslash prevents this.
-#[must_use]
 pub fn workflow(line: &str) -> String {
     let trimmed = line.trim_start();
     let is_command = trimmed
@@ -123,14 +117,11 @@ pub fn workflow(line: &str) -> String {
 }
 
 /// Escapes the message of an annotation in GitHub Actions.
-#[doc(hidden)]
-#[must_use]
 pub fn annotation(text: &str) -> String {
     line(text).replace('%', "%25")
 }
 
 /// Escapes JSON for a terminal or the log of a build, without changing its meaning.
-#[must_use]
 pub fn json(json: &str) -> String {
     let mut safe = String::with_capacity(json.len());
     for letter in json.chars() {
@@ -147,7 +138,6 @@ pub fn json(json: &str) -> String {
 }
 
 /// Escapes text for HTML, for content and for quoted attributes.
-#[must_use]
 pub fn html(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
     for letter in visible(text, &['\n', '\t']).chars() {
@@ -164,7 +154,6 @@ pub fn html(text: &str) -> String {
 }
 
 /// Escapes text for XML, for content and for quoted attributes.
-#[must_use]
 pub fn xml(text: &str) -> String {
     // XML readers replace line ends in attributes with spaces, unless they are escaped.
     let text = html(text).replace('\n', "&#10;").replace('\t', "&#9;");
@@ -174,7 +163,6 @@ pub fn xml(text: &str) -> String {
 
 /// Escapes text for GitHub's Markdown, in cells of tables and elsewhere in a line. Text between
 /// backticks is shown as code. Lines are joined with spaces.
-#[must_use]
 pub fn markdown(text: &str) -> String {
     let text = visible(text, &['\n']).replace('\n', " ");
     let parts: Vec<&str> = text.split('`').collect();
@@ -222,8 +210,6 @@ fn in_markdown(text: &str) -> String {
 }
 
 /// Quotes a word for a shell, if needed.
-#[doc(hidden)]
-#[must_use]
 pub fn shell(word: &str) -> String {
     // `shlex` would quote options such as `a=1,2`. That is only needed for the first word of a command.
     let is_plain = word

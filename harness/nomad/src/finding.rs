@@ -217,7 +217,6 @@ pub struct RunFinding {
 }
 
 impl RunFinding {
-    #[must_use]
     pub fn about(mut self, subject: RunFindingSubject) -> Self {
         self.subjects.push(subject);
         self
@@ -244,14 +243,12 @@ impl RunFinding {
     }
 
     /// Makes it one about this job, and begins the text with the job's name.
-    #[must_use]
     pub fn of_job(self, job: &str) -> Self {
         self.after(format_args!("job `{job}`: "))
             .about(RunFindingSubject::Job(job.to_owned()))
     }
 
     /// Adds a place that the text names, as `FILE:LINE` or `FILE`.
-    #[must_use]
     pub fn at(mut self, place: impl ToString) -> Self {
         let place = FileLocation::parse(&place.to_string());
         let new = place.filter(|place| !self.places.contains(place));
@@ -259,32 +256,27 @@ impl RunFinding {
         self
     }
 
-    #[must_use]
     pub fn at_all(self, places: impl IntoIterator<Item = impl ToString>) -> Self {
         places.into_iter().fold(self, Self::at)
     }
 
     /// Adds a place, and ends the text with it.
-    #[must_use]
     pub fn naming(self, place: &str) -> Self {
         self.followed_by(format_args!(" ({place})")).at(place)
     }
 
     /// Sets the remedy, and adds it to the text after a separator such as `: `.
-    #[must_use]
     pub fn with_remedy(mut self, separator: &str, remedy: impl fmt::Display) -> Self {
         self.remedy = Some(remedy.to_string());
         self.followed_by(format_args!("{separator}{remedy}"))
     }
 
     /// Puts words before the text.
-    #[must_use]
     pub fn after(mut self, beginning: impl fmt::Display) -> Self {
         self.text.insert_str(0, &beginning.to_string());
         self
     }
 
-    #[must_use]
     pub fn followed_by(mut self, end: impl fmt::Display) -> Self {
         self.text += &end.to_string();
         self

@@ -12,20 +12,17 @@ pub struct Interrupt(Option<watch::Receiver<bool>>);
 
 impl Interrupt {
     /// Returns both sides.
-    #[must_use]
     pub fn new() -> (Interrupter, Self) {
         let (sender, receiver) = watch::channel(false);
         (Interrupter(sender), Self(Some(receiver)))
     }
 
     /// Returns a receiving side that is never interrupted.
-    #[must_use]
     pub fn never() -> Self {
         Self(None)
     }
 
     /// Returns whether there was an interrupt.
-    #[must_use]
     pub fn is_raised(&self) -> bool {
         self.0.as_ref().is_some_and(|raised| *raised.borrow())
     }

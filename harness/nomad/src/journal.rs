@@ -79,9 +79,6 @@ impl<E> Drop for JournalFile<E> {
 
 impl<E: NumberedJournalEntry> JournalFile<E> {
     /// Opens the journal, and creates it if necessary.
-    ///
-    /// # Errors
-    /// [`JournalError`].
     pub fn open(path: &Path) -> Result<Self, JournalError> {
         let folder = path.parent().unwrap_or(Path::new("."));
         fs::DirBuilder::new()
@@ -128,13 +125,11 @@ impl<E: NumberedJournalEntry> JournalFile<E> {
     }
 
     /// Returns the path of the file.
-    #[must_use]
     pub fn path(&self) -> &Path {
         &self.path
     }
 
     /// Returns the changes that are not undone yet, newest first.
-    #[must_use]
     pub fn unhealed(&self) -> Vec<E> {
         self.open.values().rev().cloned().collect()
     }
@@ -190,9 +185,6 @@ impl<E: NumberedJournalEntry> JournalFile<E> {
 
 /// Returns the changes that are not undone yet, newest first, even while another process writes the
 /// journal. If there is no journal, there are none.
-///
-/// # Errors
-/// [`JournalError`].
 pub fn look<E: NumberedJournalEntry>(path: &Path) -> Result<Vec<E>, JournalError> {
     match fs::read_to_string(path) {
         Ok(text) => read(&text, path).map(|(open, ..)| open.into_values().rev().collect()),
@@ -202,7 +194,6 @@ pub fn look<E: NumberedJournalEntry>(path: &Path) -> Result<Vec<E>, JournalError
 }
 
 /// Returns the current time in the format of the entries: RFC 3339, in whole seconds.
-#[must_use]
 pub fn now() -> String {
     let now = OffsetDateTime::now_utc().replace_nanosecond(0);
     now.map(|now| now.format(&Rfc3339))

@@ -15,7 +15,6 @@ pub enum ListingDepth {
 }
 
 /// Returns whether a file is hidden, or is the backup of an editor or of a merge.
-#[must_use]
 pub fn is_ignored(path: &Path) -> bool {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     let endings = ["~", "#", ".bak", ".orig", ".rej", ".swp"];

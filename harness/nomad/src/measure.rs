@@ -21,7 +21,6 @@ pub struct Measure {
 
 impl Measure {
     /// Returns a number without limits.
-    #[must_use]
     pub fn new(name: impl Into<String>, value: f64) -> Self {
         Self {
             name: name.into(),
@@ -32,7 +31,6 @@ impl Measure {
     }
 
     /// Returns a count. It is exact up to 2^53.
-    #[must_use]
     #[expect(
         clippy::cast_precision_loss,
         reason = "counts of a run stay far below 2^53"
@@ -43,7 +41,6 @@ impl Measure {
 
     /// Returns whether the number is within its limits. This is true without limits, and false for NaN
     /// with a limit.
-    #[must_use]
     pub fn is_within(&self) -> bool {
         self.at_most.is_none_or(|limit| self.value <= limit)
             && self.at_least.is_none_or(|limit| self.value >= limit)
@@ -52,7 +49,6 @@ impl Measure {
 
 /// Returns the value below which the given share (0 to 1) of `sorted` lies; `None` if there are no
 /// values.
-#[must_use]
 #[expect(
     clippy::cast_possible_truncation,
     clippy::cast_sign_loss,
@@ -68,7 +64,6 @@ pub fn quantile(sorted: &[f64], share: f64) -> Option<f64> {
 /// Returns the start and the length of the longest pause between these moments, which must be sorted.
 /// `time` contains the start and the end of the measurement. The time before the first and after the
 /// last moment counts as a pause. Moments after the end are ignored.
-#[must_use]
 pub fn longest_pause(
     moments: impl IntoIterator<Item = Instant>,
     (began, ended): (Instant, Instant),

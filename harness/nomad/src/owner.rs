@@ -25,14 +25,11 @@ pub struct OwnerProcess {
 
 impl OwnerProcess {
     /// Returns this process.
-    #[must_use]
     pub fn this() -> Self {
         Self::of_process(std::process::id())
     }
 
     /// Returns a running process of this machine.
-    #[doc(hidden)]
-    #[must_use]
     pub fn of_process(pid: u32) -> Self {
         Self {
             machine: machine(),
@@ -46,13 +43,11 @@ impl OwnerProcess {
     }
 
     /// Returns the process ID.
-    #[must_use]
     pub fn pid(&self) -> u32 {
         self.pid
     }
 
     /// Returns whether the process is running; `None` if this machine cannot find out.
-    #[must_use]
     pub fn lives(&self) -> Option<bool> {
         if self.machine != machine() {
             return None;
@@ -65,8 +60,6 @@ impl OwnerProcess {
 
     /// Like [`Self::lives`], for a caller that knows that the process was started on this machine, since its last boot.
     /// The host name may have changed since.
-    #[doc(hidden)]
-    #[must_use]
     pub fn lives_here(&self) -> Option<bool> {
         let pid = nix::unistd::Pid::from_raw(i32::try_from(self.pid).ok()?);
         if nix::sys::signal::kill(pid, None) == Err(nix::errno::Errno::ESRCH) {
@@ -83,14 +76,12 @@ impl OwnerProcess {
     }
 
     /// Returns when incomplete objects that are created now can be removed, in seconds since 1970.
-    #[must_use]
     pub fn expiry_soon(&self) -> u64 {
         now_secs() + HALF_MADE_MAX.as_secs()
     }
 }
 
 /// Returns the seconds since 1970.
-#[must_use]
 pub fn now_secs() -> u64 {
     SystemTime::now()
         .duration_since(UNIX_EPOCH)

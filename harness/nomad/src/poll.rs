@@ -23,7 +23,6 @@ pub enum PollOutcome<T> {
 impl<T> PollOutcome<T> {
     /// Converts an error of the API: `Silent` if the call may succeed later, otherwise `Never`.
     /// [`AgentDirectory::ask`](crate::directory::AgentDirectory::ask) has already waited for servers that refuse the token.
-    #[must_use]
     pub fn failed(error: &ApiError) -> Self {
         if error.is_retryable() {
             Self::Silent(error.to_string())
@@ -69,8 +68,6 @@ pub enum PollError {
 }
 
 /// Rounds a time to what a sentence needs: tenths of a second, or milliseconds if it is short.
-#[doc(hidden)]
-#[must_use]
 pub fn rounded(time: Duration) -> Duration {
     let step = if time.as_secs() >= 2 {
         100_000_000
@@ -85,7 +82,6 @@ pub fn rounded(time: Duration) -> Duration {
 
 impl PollError {
     /// Returns the last state seen.
-    #[must_use]
     pub fn last_seen(&self) -> &str {
         match self {
             Self::TimedOut { last_seen, .. } => last_seen,
@@ -103,9 +99,6 @@ const NO_CHECK_DONE: &str = "nothing (no check finished in time)";
 
 /// Repeats a check with pauses of `interval` until it returns `Done`, for at most `deadline`. A check
 /// that is not complete at the deadline is cancelled.
-///
-/// # Errors
-/// [`PollError::TimedOut`], [`PollError::Hopeless`].
 pub async fn eventually<T, F, Fut>(
     deadline: Duration,
     interval: Duration,

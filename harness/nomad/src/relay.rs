@@ -31,7 +31,6 @@ impl fmt::Debug for Relay {
 }
 
 impl Relay {
-    #[must_use]
     pub fn new(access: Result<(SocketAddr, String), String>) -> Self {
         Self {
             access,
@@ -42,7 +41,6 @@ impl Relay {
     }
 
     /// Returns a relay at the far end of a connection of `ssh` to this machine.
-    #[must_use]
     pub fn through_ssh(machine: &str, address: SocketAddr, secret: String) -> Self {
         Self {
             failure: format!("the connection of `ssh` to `{machine}` failed").into(),
@@ -108,7 +106,6 @@ impl Relay {
     }
 
     /// Returns what went wrong with the relay since the last call. Requests say nothing about tasks then.
-    #[must_use]
     pub fn take_trouble(&self) -> Option<String> {
         self.trouble
             .lock()

@@ -25,26 +25,22 @@ impl Default for EmulationSlowdown {
 
 impl EmulationSlowdown {
     /// Creates the factor from a measured ratio, rounded up to 1 to 20.
-    #[must_use]
     pub fn of_ratio(ratio: f64) -> Self {
         let whole = (1..FACTOR_MAX).find(|times| ratio <= f64::from(*times));
         Self(whole.unwrap_or(FACTOR_MAX))
     }
 
     /// Returns whether the factor is 1.
-    #[must_use]
     pub fn is_one(&self) -> bool {
         self.0 == 1
     }
 
     /// Returns a time limit for this cluster.
-    #[must_use]
     pub fn allowed(self, limit: Duration) -> Duration {
         limit.saturating_mul(self.0)
     }
 
     /// Like [`Self::allowed`], for a number of milliseconds.
-    #[must_use]
     pub fn allowed_ms(self, limit: f64) -> f64 {
         limit * f64::from(self.0)
     }

@@ -1,7 +1,6 @@
 //! Suggests names for unknown ones.
 
 /// Returns ` (did you mean ...?)`, or ` (expected ...)` if no known name is similar.
-#[must_use]
 pub fn suggest<'k>(word: &str, known: impl IntoIterator<Item = &'k str> + Clone) -> String {
     if let Some(near) = rehearse_hcl::nearest(word, known.clone()) {
         return format!(" (did you mean `{near}`?)");

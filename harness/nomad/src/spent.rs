@@ -40,7 +40,6 @@ pub struct TimeSpent {
 
 impl TimeSpent {
     /// Returns the harness's own time in percent of the time for Nomad; `None` if there were no waits.
-    #[must_use]
     pub fn overhead_percent(&self) -> Option<f64> {
         (self.nomad_ms > 0.0).then(|| 100.0 * self.harness_ms / self.nomad_ms)
     }
@@ -77,7 +76,6 @@ pub fn held(from: Instant, to: Instant) {
 }
 
 /// Returns how the time of a run was spent so far; `None` outside of [`accounted`].
-#[must_use]
 pub fn so_far(took_ms: f64) -> Option<TimeSpent> {
     RECORDS
         .try_with(|records| sum_up(&records.borrow(), took_ms))

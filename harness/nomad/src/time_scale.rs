@@ -44,37 +44,31 @@ impl TimeScale {
     }
 
     /// Returns whether the factor is 1.
-    #[must_use]
     pub fn is_one(&self) -> bool {
         self.0 == 1
     }
 
     /// Returns a time limit for this cluster.
-    #[must_use]
     pub fn allowed(self, limit: Duration) -> Duration {
         (limit / self.0).max(limit.min(MACHINE))
     }
 
     /// Returns how long a condition must be watched on this cluster.
-    #[must_use]
     pub fn watched(self, lasting: Duration) -> Duration {
         (lasting / self.0).max(lasting.min(WATCHED_MIN))
     }
 
     /// Returns the duration of one of Nomad's timers on this cluster.
-    #[must_use]
     pub fn exact(self, time: Duration) -> Duration {
         time / self.0
     }
 
     /// Returns the corresponding time of normal timers.
-    #[must_use]
     pub fn stretched(self, time: Duration) -> Duration {
         time * self.0
     }
 
     /// Like [`Self::allowed`], for a number of milliseconds.
-    #[must_use]
     pub fn allowed_ms(self, limit: f64) -> f64 {
         self.exact_ms(limit)
             .max(limit.min(MACHINE.as_secs_f64() * 1000.0))
@@ -82,7 +76,6 @@ impl TimeScale {
 
     /// Returns a lower limit in milliseconds for this cluster. Unlike upper limits, it does not depend
     /// on the speed of the machine.
-    #[must_use]
     pub fn exact_ms(self, limit: f64) -> f64 {
         limit / f64::from(self.0)
     }

@@ -27,7 +27,6 @@ pub struct TokenWait {
 }
 
 impl TokenWait {
-    #[must_use]
     pub fn new(slowness: EmulationSlowdown) -> Self {
         Self {
             slowness,

@@ -112,7 +112,6 @@ impl Acceptance {
     }
 
     /// Like [`Self::attach_to`].
-    #[must_use]
     pub fn with(&self, mut finding: RunFinding) -> RunFinding {
         self.attach_to(&mut finding);
         finding

@@ -17,9 +17,6 @@ pub struct ReportFolderError {
 }
 
 /// Writes a file completely or not at all. Creates its folder if necessary.
-///
-/// # Errors
-/// [`ReportFolderError`].
 pub fn write_whole(path: &Path, text: &str) -> Result<(), ReportFolderError> {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     let partial = path.with_file_name(format!(".{name}.half"));

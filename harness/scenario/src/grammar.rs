@@ -69,7 +69,6 @@ pub struct ArgumentSyntax {
 
 impl ArgumentSyntax {
     /// Creates a required argument.
-    #[must_use]
     pub const fn required(name: &'static str, of: ArgumentType, about: &'static str) -> Self {
         Self {
             name,
@@ -80,7 +79,6 @@ impl ArgumentSyntax {
     }
 
     /// Creates an optional argument.
-    #[must_use]
     pub const fn optional(name: &'static str, of: ArgumentType, about: &'static str) -> Self {
         Self {
             name,
@@ -214,7 +212,6 @@ pub struct KeywordArguments(BTreeMap<&'static str, ArgumentValue>);
 macro_rules! getters {
     ($($get:ident, $opt:ident, $variant:ident, $of:ty, $what:literal;)*) => {$(
         #[doc = concat!("Returns ", $what, "; `None` where it is left out.")]
-        #[must_use]
         pub fn $opt(&self, name: &str) -> Option<$of> {
             match self.0.get(name) {
                 Some(ArgumentValue::$variant(value)) => Some(value.clone()),
@@ -226,7 +223,6 @@ macro_rules! getters {
         ///
         /// # Panics
         /// If it is missing. The parser makes sure that this cannot happen.
-        #[must_use]
         pub fn $get(&self, name: &str) -> $of {
             self.$opt(name)
                 .unwrap_or_else(|| panic!("`{name}` is required, and checked before"))
@@ -241,7 +237,6 @@ impl KeywordArguments {
     }
 
     /// Returns whether this argument is set.
-    #[must_use]
     pub fn has(&self, name: &str) -> bool {
         self.0.contains_key(name)
     }
@@ -257,7 +252,6 @@ impl KeywordArguments {
     }
 
     /// Returns a count as `usize`. Larger values are limited to its maximum.
-    #[must_use]
     pub fn opt_size(&self, name: &str) -> Option<usize> {
         self.opt_count(name)
             .map(|count| usize::try_from(count).unwrap_or(usize::MAX))
@@ -267,7 +261,6 @@ impl KeywordArguments {
     ///
     /// # Panics
     /// If it is missing. The parser makes sure that this cannot happen.
-    #[must_use]
     pub fn rate(&self, name: &str) -> u32 {
         u32::try_from(self.count(name)).unwrap_or(u32::MAX)
     }
@@ -276,14 +269,12 @@ impl KeywordArguments {
     ///
     /// # Panics
     /// If it is missing. The parser makes sure that this cannot happen.
-    #[must_use]
     pub fn word(&self, name: &str) -> (&'static str, &KeywordArguments) {
         self.opt_word(name)
             .unwrap_or_else(|| panic!("`{name}` is required, and checked before"))
     }
 
     /// Returns a choice of agents; `None` if it is missing.
-    #[must_use]
     pub fn opt_word(&self, name: &str) -> Option<(&'static str, &KeywordArguments)> {
         match self.0.get(name) {
             Some(ArgumentValue::Word(word, args)) => Some((word, args)),

@@ -3,7 +3,6 @@
 use rehearse_nomad::target::{Capability, Target};
 
 /// Scenarios are skipped on a cluster that lacks one.
-#[doc(hidden)]
 #[derive(Clone, Copy)]
 pub enum ClusterNeed {
     Released(Capability),

@@ -106,13 +106,11 @@ impl ShrinkableScript {
     }
 
     /// Returns the number of steps.
-    #[must_use]
     pub fn count(&self) -> usize {
         self.all.len()
     }
 
     /// Returns the script with only these steps.
-    #[must_use]
     pub fn script_with(&self, kept: &[usize]) -> String {
         let mut text = String::new();
         let mut from = 0;
@@ -130,7 +128,6 @@ impl ShrinkableScript {
 
     /// Returns these steps without the faults. If a scenario also fails with only these, the script itself is
     /// wrong.
-    #[must_use]
     pub fn without_faults(&self, kept: &[usize]) -> Vec<usize> {
         let kept = kept.iter().copied();
         kept.filter(|number| !self.all[*number].is_fault).collect()
@@ -138,7 +135,6 @@ impl ShrinkableScript {
 
     /// Returns small selections of steps that often fail like the complete script: the step that fails with all
     /// faults and pauses before it, and the same with the workloads and their jobs.
-    #[must_use]
     pub fn first_guesses(&self, failing: usize) -> [Vec<usize>; 2] {
         [false, true].map(|with_workloads| {
             let mut chosen = Vec::new();
@@ -155,7 +151,6 @@ impl ShrinkableScript {
 
     /// Returns selections that may break a rule again, the cheapest first: the last round and the job's whole life, each
     /// with that job alone and with all jobs; and everything, because a step such as `submit` names no job.
-    #[must_use]
     pub fn guesses_for(&self, broken: &SettledFailure) -> Vec<Vec<usize>> {
         let whole = Vec::from_iter(0..self.count().min(broken.step + 1));
         let first_of = |job: &str| {
@@ -204,7 +199,6 @@ impl ShrinkableScript {
     }
 
     /// Returns one of these steps for each job that they name.
-    #[must_use]
     pub fn last_of_each_job(&self, kept: &[usize]) -> Vec<usize> {
         let named = kept
             .iter()
@@ -215,7 +209,6 @@ impl ShrinkableScript {
     }
 
     /// Returns the steps of `kept` that name no job, or the same one as a step of `jobs`.
-    #[must_use]
     pub fn with_jobs(&self, kept: &[usize], jobs: &[usize]) -> Vec<usize> {
         let mut kept = kept.to_vec();
         kept.retain(|number| {
@@ -228,7 +221,6 @@ impl ShrinkableScript {
     /// Returns these steps without those that heal or stop something that is not active. Returns `None` if a
     /// step would now be checked during a fault that is healed before it in the complete script, because then
     /// it can fail on a correct cluster.
-    #[must_use]
     pub fn valid_steps(&self, kept: &[usize]) -> Option<Vec<usize>> {
         let whole: Vec<usize> = (0..self.count()).collect();
         let has_cluster = self.all.first().is_some_and(|step| step.is_cluster);
@@ -282,7 +274,6 @@ pub struct SettledFailure {
 
 impl SettledFailure {
     /// Returns a run's first one that is like no known bug, or else its first one.
-    #[must_use]
     pub fn of(report: &FullReport) -> Option<Self> {
         let first = report
             .scheduler
@@ -296,7 +287,6 @@ impl SettledFailure {
         })
     }
 
-    #[must_use]
     pub fn is_in(&self, report: &FullReport) -> bool {
         report
             .scheduler
@@ -309,7 +299,6 @@ impl SettledFailure {
 /// Returns a description of the failure without the parts that differ between runs; `None` if the run did not
 /// fail. On a busy machine, steps that took too long also count, although the run is inconclusive. That proves
 /// nothing about Nomad, but here only different parts of the same scenario are compared.
-#[must_use]
 pub fn failure_signature(report: &Report) -> Option<String> {
     let last = report.steps.last();
     let step = last.filter(|step| step.verdict == Verdict::Failed)?;

@@ -128,19 +128,16 @@ impl Deployment<'_> {
     }
 
     /// Returns the job's ID.
-    #[must_use]
     pub fn id(&self) -> &str {
         &self.name.id
     }
 
     /// Returns the namespace in which the job runs.
-    #[must_use]
     pub fn namespace(&self) -> &str {
         &self.name.namespace
     }
 
     /// Returns a line for each way in which the job differs from its file. Only `deploy` and `roll_out` know a file.
-    #[must_use]
     pub fn changes(&self) -> &[String] {
         &self.changes
     }

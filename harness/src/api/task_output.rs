@@ -19,19 +19,16 @@ pub struct TaskOutput {
 
 impl TaskOutput {
     /// Returns the exit code.
-    #[must_use]
     pub fn code(&self) -> i64 {
         self.code
     }
 
     /// Returns the standard output.
-    #[must_use]
     pub fn stdout(&self) -> &str {
         &self.stdout
     }
 
     /// Returns the standard error.
-    #[must_use]
     pub fn stderr(&self) -> &str {
         &self.stderr
     }

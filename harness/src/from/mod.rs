@@ -47,7 +47,6 @@ impl Terraform {
         Self::with(dir, BootSettings::default())
     }
 
-    #[doc(hidden)]
     pub fn with(dir: impl Into<PathBuf>, settings: BootSettings) -> Self {
         Self {
             dir: dir.into(),

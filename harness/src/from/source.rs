@@ -85,7 +85,6 @@ impl Terraform {
     }
 
     /// Returns the files that the user data writes for the agents. Starts no agent.
-    #[doc(hidden)]
     pub async fn agent_files(
         &self,
         mut request: ClusterRequest,

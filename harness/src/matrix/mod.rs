@@ -2,12 +2,9 @@
 //! `matrix.hcl` defines them, and this module expands it. CI workflows and laptops use the same
 //! expanded list.
 
-#[doc(hidden)]
 pub mod gitlab;
-#[doc(hidden)]
 pub mod merge;
 mod read;
-#[doc(hidden)]
 pub mod run;
 
 use std::collections::BTreeMap;
@@ -16,7 +13,6 @@ use rehearse_nomad::spec::Arch;
 use semver::Version;
 use serde::Serialize;
 
-#[doc(hidden)]
 pub use read::read_plans;
 pub use read::{MatrixError, Problem, read};
 
@@ -58,7 +54,6 @@ pub struct MatrixCell {
 }
 
 /// A cell with all that is needed to run it. Unlike [`MatrixCell`], it may get more fields.
-#[doc(hidden)]
 #[derive(Clone, Debug)]
 pub struct CellPlan {
     pub cell: MatrixCell,
@@ -79,7 +74,6 @@ pub struct Matrix {
 
 impl Matrix {
     /// Returns the cells of an occasion.
-    #[must_use]
     pub fn on(&self, occasion: CellTrigger) -> Vec<&MatrixCell> {
         self.cells
             .iter()

@@ -189,7 +189,6 @@ pub fn prepare_folder(folder: &Path) -> Result<ReportLock, Failure> {
 }
 
 /// Returns the server whose address the user's own commands get.
-#[doc(hidden)]
 pub async fn working_server(cluster: &LocalCluster) -> AgentInfo {
     let servers = AgentDirectory::of(cluster).of_region(None);
     match servers.first_working_server().await {

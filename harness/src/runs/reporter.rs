@@ -136,7 +136,6 @@ impl Reporter {
     }
 
     /// Sets what the user has accepted, and what they demand.
-    #[must_use]
     pub fn judging_by(self, criteria: Criteria) -> Self {
         self.outcomes().criteria = criteria;
         self

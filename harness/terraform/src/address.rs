@@ -2,7 +2,6 @@
 
 /// Removes the keys of all instances from an address: `module.a["x"].aws_instance.b[0]` becomes
 /// `module.a.aws_instance.b`.
-#[must_use]
 pub fn without_keys(address: &str) -> String {
     let mut text = String::new();
     let (mut in_key, mut in_quotes) = (false, false);

@@ -28,7 +28,6 @@ pub struct DeclaredItem<T> {
 
 impl DeclaredItem<Block> {
     /// Returns an argument, and the text to which its spans refer.
-    #[must_use]
     pub fn argument(&self, name: &str) -> Option<(&Attribute, &Origin)> {
         let mut layers = self.layers().rev();
         layers.find_map(|layer| Some((layer.item.body.get_attribute(name)?, &layer.origin)))
@@ -40,7 +39,6 @@ impl DeclaredItem<Block> {
     }
 
     /// Returns its nested blocks of a type. An override replaces all of them.
-    #[must_use]
     pub fn blocks<'a>(&'a self, name: &'a str) -> Vec<(&'a Block, &'a Origin)> {
         let layer = self
             .layers()
@@ -67,7 +65,6 @@ pub struct ResourceId {
 
 impl ResourceId {
     /// Returns its address in the module, without a key.
-    #[must_use]
     pub fn address(&self) -> String {
         let begin = match (self.ephemeral, self.data) {
             (true, _) => "ephemeral.",

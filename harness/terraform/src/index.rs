@@ -14,7 +14,6 @@ pub(super) struct ResourceIndex {
 
 impl TerraformConfiguration {
     /// Returns the resource or data source with this address and key.
-    #[must_use]
     pub fn resource(&self, address: &str) -> Option<&Resource> {
         let places = self.index.addresses.get_or_init(|| {
             let all = self.resources.iter().enumerate().rev();
@@ -40,13 +39,11 @@ impl TerraformConfiguration {
     }
 
     /// Returns whether there is a resource of this type.
-    #[doc(hidden)]
     pub fn has(&self, kind: &str) -> bool {
         self.resources_of_type(kind).next().is_some()
     }
 
     /// Returns the resources without the data sources.
-    #[doc(hidden)]
     pub fn managed(&self) -> impl Iterator<Item = &Resource> {
         self.resources.iter().filter(|resource| !resource.id.data)
     }

@@ -39,7 +39,6 @@ use rehearse_hcl::source::{Site, Source};
 use rehearse_hcl::value::{Cause, Value, Why};
 use serde::Serialize;
 
-#[doc(hidden)]
 pub use self::address::without_keys;
 pub use self::plan_json::{PlanJsonError, STANDARD_INPUT, read_plan_json, read_stream, read_text};
 pub use self::private_files::is_private as is_private_file;
@@ -100,16 +99,12 @@ type MissingNames = BTreeSet<(Site, String)>;
 
 impl TerraformConfiguration {
     /// Returns where the lines of its texts come from. It is empty for the output of Terraform.
-    #[doc(hidden)]
-    #[must_use]
     pub fn provenance(&self) -> &std::sync::Arc<Provenance> {
         &self.provenance
     }
 
     /// Returns whether it may have more resources whose type begins with this text, because a module is missing or a
     /// number of instances is unknown.
-    #[doc(hidden)]
-    #[must_use]
     pub fn may_lack(&self, kind: &str) -> bool {
         self.unevaluated.iter().any(|part| {
             let is_module = part.address.rsplit('.').nth(1) == Some("module");
@@ -121,7 +116,6 @@ impl TerraformConfiguration {
     /// Returns the errors that would prevent Terraform from creating anything, without duplicates. For a
     /// configuration in the syntax of Terraform 0.11, returns only those about undeclared names and missing arguments
     /// of modules, because that version refuses these, too.
-    #[must_use]
     pub fn refused(&self) -> Vec<&UnevaluatedPart> {
         let mut refused: Vec<&UnevaluatedPart> = Vec::new();
         for part in &self.unevaluated {
@@ -180,7 +174,6 @@ pub struct UnevaluatedPart {
 
 impl UnevaluatedPart {
     /// Returns whether this is a module that is not downloaded yet, not a value that depends on one.
-    #[must_use]
     pub fn is_absent_module(&self) -> bool {
         self.cause.why == Why::RemoteModule && self.site == self.cause.site
     }

@@ -22,7 +22,6 @@ const CODE: &[&str] = &[
 ];
 
 /// Returns whether the file at a path is one that each user must provide.
-#[must_use]
 pub fn is_private(path: &str) -> bool {
     let name = path.rsplit('/').next().unwrap_or_default().to_lowercase();
     let ends_with_any = |endings: &[&str]| endings.iter().any(|end| name.ends_with(end));

@@ -82,7 +82,6 @@ impl ResourceLifecycle {
 impl Resource {
     /// Returns a field by its path, e.g. `metadata_options[0].http_tokens`. If a parent is unknown,
     /// returns the parent.
-    #[must_use]
     pub fn field(&self, path: &str) -> Option<&Value> {
         let mut parts = path.split('.');
         let first = parts.next()?;
@@ -98,19 +97,16 @@ impl Resource {
     }
 
     /// Returns a field, unless it is null.
-    #[doc(hidden)]
     pub fn given(&self, path: &str) -> Option<&Value> {
         self.field(path).filter(|value| **value != Value::Null)
     }
 
     /// Returns a known field as text.
-    #[doc(hidden)]
     pub fn text(&self, path: &str) -> Option<String> {
         self.field(path)?.to_text()
     }
 
     /// Returns the elements of a list, or repeated blocks; none if the field is missing or unknown.
-    #[doc(hidden)]
     pub fn list(&self, path: &str) -> &[Value] {
         self.field(path)
             .and_then(Value::elements)
@@ -118,13 +114,11 @@ impl Resource {
     }
 
     /// Returns whether a field is unknown as a whole.
-    #[doc(hidden)]
     pub fn is_unknown(&self, path: &str) -> bool {
         matches!(self.field(path), Some(Value::Unknown(_)))
     }
 
     /// Returns the place of a field, of its nearest parent that has one, or of the block.
-    #[must_use]
     pub fn site_of(&self, path: &str) -> Site {
         let mut path = path;
         loop {

@@ -8,13 +8,11 @@ use serde::Deserialize;
 pub const DEFAULT: &str = "default";
 
 /// Returns Terraform's own folder: `TF_DATA_DIR`, or `.terraform`.
-#[must_use]
 pub fn data_folder(dir: &Path, given: Option<&Path>) -> PathBuf {
     dir.join(given.unwrap_or(Path::new(".terraform")))
 }
 
 /// Returns the selected workspace: `TF_WORKSPACE`, or the one that `terraform workspace select` stored.
-#[must_use]
 pub fn selected(dir: &Path, data_dir: Option<&Path>, named: Option<&str>) -> String {
     let name = match named {
         Some(name) => name.to_owned(),
@@ -57,7 +55,6 @@ pub enum StateError {
 
 impl StateError {
     /// Returns a command that solves the problem.
-    #[must_use]
     pub fn hint(&self) -> &'static str {
         match self {
             Self::Elsewhere { .. } => "terraform show -json | rehearse ... --attach -",

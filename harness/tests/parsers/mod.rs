@@ -1,11 +1,7 @@
 //! All parsers of users' files, as functions of the text. `mutations.rs` and the fuzz targets check that they never
 //! panic.
 
-#![allow(
-    dead_code,
-    missing_docs,
-    reason = "each test and fuzz target uses only a part"
-)]
+#![allow(dead_code, reason = "each test and fuzz target uses only a part")]
 
 use std::collections::BTreeMap;
 use std::path::Path;

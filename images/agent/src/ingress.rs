@@ -76,7 +76,6 @@ struct Registered {
 }
 
 /// Runs the proxy. `args` are the arguments after `ingress`.
-#[must_use]
 pub fn run(args: &[String]) -> ExitCode {
     let prepared = parse(args, &|name| std::env::var(name).ok());
     run_task(prepared, USAGE, |(api, service, port)| {

@@ -85,13 +85,11 @@ const PARTS: &[(&str, Part)] = &[
 ];
 
 /// Returns whether a first argument selects a part of this program, and not a command of the harness.
-#[must_use]
 pub fn is_part(word: &str) -> bool {
     PARTS.iter().any(|(name, _)| *name == word)
 }
 
 /// Runs the part of the program that `args` selects. They do not contain the program's name.
-#[must_use]
 pub fn main(args: &[String]) -> std::process::ExitCode {
     rehearse_tools::processes::end_with_supervisor();
     let (part, rest) = match args.split_first() {

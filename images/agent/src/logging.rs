@@ -23,7 +23,6 @@ const FOREIGN: [&str; 6] = ["openraft", "foca", "hyper", "hyper_util", "rustls",
 pub type Levels = reload::Handle<Targets, tracing_subscriber::Registry>;
 
 /// Starts the log with one of Nomad's levels. It must only be called once.
-#[must_use]
 pub fn start(level: &str) -> Levels {
     let (filter, levels) = reload::Layer::new(targets(level));
     let lines = tracing_subscriber::fmt::layer()

@@ -10,13 +10,11 @@ const CYCLE: &str = " depends on itself";
 const WORKSPACE: &str = ". The workspace is `";
 
 /// Returns the text of a cause that is a missing file. `more` may say more about it.
-#[must_use]
 pub fn missing_file(path: impl std::fmt::Display, more: &str) -> String {
     format!("{MISSING_FILE}`{path}`{more}")
 }
 
 /// Returns the text of a cause that is a value that depends on itself.
-#[must_use]
 pub fn cycle(name: &str) -> String {
     format!("`{name}`{CYCLE}")
 }
@@ -26,23 +24,19 @@ pub(crate) fn wrong_workspace(selected: &str, other: &str) -> String {
     format!("{WORKSPACE}{selected}`: select another one, e.g. with `TF_WORKSPACE={other}`")
 }
 
-#[doc(hidden)]
 impl Cause {
     /// If it is a missing file, returns the path in backticks, and what else is known about it.
-    #[must_use]
     pub fn missing_file(&self) -> Option<&str> {
         let file = self.what.strip_prefix(MISSING_FILE);
         file.filter(|_| self.why == Why::Elsewhere)
     }
 
     /// Returns whether the value depends on itself.
-    #[must_use]
     pub fn is_cycle(&self) -> bool {
         self.why == Why::Unread && self.what.ends_with(CYCLE)
     }
 
     /// Returns whether there is no value for the selected workspace.
-    #[must_use]
     pub fn is_wrong_workspace(&self) -> bool {
         self.what.contains(WORKSPACE)
     }

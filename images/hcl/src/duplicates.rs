@@ -52,7 +52,6 @@ fn mask(number: usize, length: usize) -> Option<String> {
 
 /// Returns a key that is a name or a plain text, as written in the source. Other keys must be
 /// evaluated.
-#[must_use]
 pub fn plain(key: &ObjectKey, origin: &Origin) -> Option<String> {
     let expr = match key {
         ObjectKey::Ident(name) => return Some(name.value().to_string()),

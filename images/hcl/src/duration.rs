@@ -56,7 +56,6 @@ pub fn parse(text: &str) -> Result<Nanos, String> {
 }
 
 /// Formats a duration like Go: `1m30s`, `2.5s`, `150ms`.
-#[must_use]
 pub fn format(nanos: Nanos) -> String {
     let sign = if nanos < 0 { "-" } else { "" };
     let n = nanos.unsigned_abs();

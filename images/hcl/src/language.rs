@@ -25,7 +25,6 @@ pub enum Named {
 
 impl Language {
     /// Returns the meaning of a function's name.
-    #[must_use]
     pub fn function(&self, name: &str) -> Named {
         for known in self.functions.split_whitespace() {
             let (own, computed) = known.split_once('=').unwrap_or((known, known));
@@ -42,7 +41,6 @@ impl Language {
     }
 
     /// Returns whether it has any functions.
-    #[must_use]
     pub fn has_functions(&self) -> bool {
         !self.functions.is_empty()
     }

@@ -13,7 +13,6 @@ pub mod eval;
 pub mod functions;
 pub mod language;
 pub mod limits;
-#[doc(hidden)]
 pub mod loops;
 mod number;
 mod operators;
@@ -41,14 +40,11 @@ pub use unify::{Field, Type};
 
 /// Removes the byte order mark, which some editors add at the beginning. It is not part of any of the
 /// languages, and Nomad ignores it.
-#[must_use]
 pub fn without_mark(text: &str) -> &str {
     text.strip_prefix('\u{feff}').unwrap_or(text)
 }
 
 /// Escapes the beginnings of templates, so that HCL takes them for text.
-#[doc(hidden)]
-#[must_use]
 pub fn without_templates(text: &str) -> String {
     text.replace("${", "$${").replace("%{", "%%{")
 }

@@ -67,7 +67,6 @@ impl Size {
 }
 
 /// Returns the number of values in a value, including itself.
-#[must_use]
 pub fn elements(value: &Value) -> usize {
     Walk::of(value).count()
 }

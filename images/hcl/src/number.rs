@@ -27,7 +27,6 @@ impl Number {
     }
 
     /// Parses a decimal number in HCL (`12`, `-0.5`, `1e3`); `None` if it does not fit.
-    #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         let text: String = text.chars().filter(|c| !c.is_whitespace()).collect();
         let (mantissa, exponent) = match text.split_once(['e', 'E']) {
@@ -53,7 +52,6 @@ impl Number {
     }
 
     /// Returns it as an integer; `None` if it is not one, or too large.
-    #[must_use]
     pub fn as_i64(self) -> Option<i64> {
         (self.denominator == 1)
             .then(|| i64::try_from(self.numerator).ok())
@@ -61,7 +59,6 @@ impl Number {
     }
 
     /// Returns the nearest binary fraction.
-    #[must_use]
     #[expect(
         clippy::cast_precision_loss,
         reason = "the nearest fraction is the expected result"
@@ -72,14 +69,12 @@ impl Number {
     }
 
     /// Returns it as an integer; `None` if it is not one, negative, or too large.
-    #[must_use]
     pub fn as_usize(self) -> Option<usize> {
         self.as_i64()
             .and_then(|number| usize::try_from(number).ok())
     }
 
     /// Returns whether a 64-bit binary fraction has exactly this value.
-    #[must_use]
     pub fn is_double(self) -> bool {
         let exponents = 1_i128 << 60;
         let digits = self.numerator.unsigned_abs();
@@ -90,13 +85,11 @@ impl Number {
     }
 
     /// Returns whether it is an integer.
-    #[must_use]
     pub fn is_whole(self) -> bool {
         self.denominator == 1
     }
 
     /// Returns the sum; `None` if it does not fit.
-    #[must_use]
     pub fn plus(self, other: Self) -> Option<Self> {
         let left = self.numerator.checked_mul(other.denominator)?;
         let right = other.numerator.checked_mul(self.denominator)?;
@@ -107,7 +100,6 @@ impl Number {
     }
 
     /// Returns the negative.
-    #[must_use]
     pub fn negated(self) -> Self {
         Self {
             numerator: -self.numerator,
@@ -116,7 +108,6 @@ impl Number {
     }
 
     /// Returns the product; `None` if it does not fit.
-    #[must_use]
     pub fn times(self, other: Self) -> Option<Self> {
         Self::fraction(
             self.numerator.checked_mul(other.numerator)?,
@@ -125,7 +116,6 @@ impl Number {
     }
 
     /// Returns the quotient; `None` for a division by zero, or if it does not fit.
-    #[must_use]
     pub fn over(self, other: Self) -> Option<Self> {
         Self::fraction(
             self.numerator.checked_mul(other.denominator)?,
@@ -134,7 +124,6 @@ impl Number {
     }
 
     /// Returns the remainder, with the sign of the dividend; `None` as for [`Number::over`].
-    #[must_use]
     pub fn remainder(self, other: Self) -> Option<Self> {
         let quotient = self.over(other)?;
         let whole = Self {
@@ -145,7 +134,6 @@ impl Number {
     }
 
     /// Returns the largest integer that is not greater.
-    #[must_use]
     pub fn floor(self) -> Self {
         Self {
             numerator: self.numerator.div_euclid(self.denominator),
@@ -154,13 +142,11 @@ impl Number {
     }
 
     /// Returns the smallest integer that is not less.
-    #[must_use]
     pub fn ceil(self) -> Self {
         self.negated().floor().negated()
     }
 
     /// Returns it in decimal; `None` if it has infinitely many decimals.
-    #[must_use]
     pub fn decimal(self) -> Option<String> {
         let mut numerator = self.numerator;
         let mut denominator = self.denominator;

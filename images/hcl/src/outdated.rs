@@ -13,7 +13,6 @@ use crate::value::Value;
 const REPLACEMENTS_MAX: usize = 500;
 
 /// Returns whether texts are written for Terraform 0.11: all references are in quotes.
-#[must_use]
 pub fn is_outdated<'a>(texts: impl Iterator<Item = &'a str>) -> bool {
     const ROOTS: &[&str] = &[
         "var.",
@@ -41,7 +40,6 @@ pub fn is_outdated<'a>(texts: impl Iterator<Item = &'a str>) -> bool {
 
 /// Converts `true` and `false` to 1 and 0 in a module for Terraform 0.11, as in `count = "${1 - var.enabled}"`.
 /// Returns other values unchanged.
-#[must_use]
 pub fn bool_as_number(value: Value, scope: &Scope<'_>, site: &Site) -> Value {
     match (value, scope.names.filter(|names| names.is_outdated())) {
         (Value::Bool(flag), Some(names)) => {

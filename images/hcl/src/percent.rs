@@ -1,7 +1,6 @@
 //! Percent-encoding for URLs.
 
 /// Encodes everything except ASCII letters, digits, `-._~`, and the ASCII characters in `also_kept`.
-#[must_use]
 pub fn percent_encode(text: &str, also_kept: &[u8]) -> String {
     let mut encoded = String::with_capacity(text.len());
     for byte in text.bytes() {

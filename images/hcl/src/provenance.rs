@@ -31,13 +31,11 @@ impl fmt::Debug for Provenance {
 
 impl Provenance {
     /// Returns the place of each line of a text, if the text was recorded.
-    #[must_use]
     pub fn of(&self, text: &str) -> Option<LineSites> {
         self.texts().get(text).cloned()
     }
 
     /// Returns all recorded texts, in no particular order.
-    #[must_use]
     pub fn all(&self) -> Vec<(Arc<str>, LineSites)> {
         self.texts().clone().into_iter().collect()
     }

@@ -27,13 +27,11 @@ pub struct Site {
 
 impl Site {
     /// Returns the beginning of a file.
-    #[must_use]
     pub fn start_of(file: &Path) -> Self {
         Self::line_of(file, 1)
     }
 
     /// Returns the beginning of a line.
-    #[doc(hidden)]
     pub fn line_of(file: &Path, line: usize) -> Self {
         Self {
             file: file.to_owned(),
@@ -43,7 +41,6 @@ impl Site {
     }
 
     /// Returns an option of the command line, or an environment variable.
-    #[must_use]
     pub fn option(name: &str) -> Self {
         Self {
             file: PathBuf::from(name),
@@ -53,7 +50,6 @@ impl Site {
     }
 
     /// Returns the position with its column, for errors.
-    #[must_use]
     pub fn exact(&self) -> String {
         match self.line {
             0 => self.to_string(),
@@ -119,7 +115,6 @@ pub struct Source {
 
 impl Source {
     /// Returns a text with the path for messages.
-    #[must_use]
     pub fn new(path: impl Into<PathBuf>, text: impl Into<String>) -> Self {
         Self {
             path: path.into(),
@@ -147,7 +142,6 @@ impl Source {
     }
 
     /// Returns the position of a byte in the text.
-    #[must_use]
     pub fn site(&self, offset: usize) -> Site {
         Lines::of(&self.text).site(self, offset)
     }
@@ -197,7 +191,6 @@ pub struct Origin {
 
 impl Origin {
     /// Returns the origin of a whole file.
-    #[must_use]
     pub fn whole(source: Arc<Source>) -> Self {
         Self {
             source,
@@ -209,7 +202,6 @@ impl Origin {
 
     /// Returns the origin of a template that is a value. Its errors are reported in `file`. `written` has the places
     /// of its lines, if they are known.
-    #[must_use]
     pub fn of_value(text: String, file: &Path, written: Option<LineSites>) -> Self {
         Self {
             written: Some(written.unwrap_or_default()),
@@ -228,14 +220,12 @@ impl Origin {
     }
 
     /// Returns the position of a span in the part.
-    #[must_use]
     pub fn site(&self, span: Option<Range<usize>>) -> Site {
         let lines = self.lines.get_or_init(|| Lines::of(&self.source.text));
         lines.site(&self.source, self.base + span.map_or(0, |span| span.start))
     }
 
     /// Returns the text of a span in the part.
-    #[must_use]
     pub fn text(&self, span: Range<usize>) -> &str {
         self.source
             .text
@@ -244,7 +234,6 @@ impl Origin {
     }
 
     /// Returns the origin of a part that begins `offset` bytes after this one.
-    #[must_use]
     pub fn inner(&self, offset: usize) -> Self {
         Self {
             base: self.base + offset,

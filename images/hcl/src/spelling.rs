@@ -1,7 +1,6 @@
 //! Suggests a known name for an unknown one.
 
 /// Returns the most similar known word, if it is similar enough.
-#[must_use]
 pub fn nearest<'k>(word: &str, known: impl IntoIterator<Item = &'k str>) -> Option<&'k str> {
     let word = word.to_lowercase();
     known

@@ -10,7 +10,6 @@ use hcl_edit::structure::Body;
 use crate::slips;
 
 /// Returns the length of a comment `/* ... */` at the beginning of a text, or `None` if it is not closed.
-#[must_use]
 pub fn block_comment_length(text: &str) -> Option<usize> {
     let inner = text.strip_prefix("/*")?;
     Some(inner.find("*/")? + "/**/".len())
@@ -23,7 +22,6 @@ const DEPTH_MAX: usize = 10;
 /// The most entries of one written map. The parser compares each key with all others, so this many take minutes.
 const ENTRIES_MAX: usize = 100_000;
 
-#[doc(hidden)]
 pub const NOT_UTF8: &str = "this value is not UTF-8 (perhaps Latin-1): save the file as UTF-8";
 
 /// A text is not valid HCL.
@@ -98,7 +96,6 @@ pub fn parse_job(text: &str) -> Result<Body, SyntaxError> {
 }
 
 /// Returns whether a file is meant as JSON. No file in HCL begins with a brace.
-#[must_use]
 pub fn is_json(text: &str) -> bool {
     text.trim_start().starts_with('{')
 }
@@ -114,7 +111,6 @@ fn json_error(text: &str) -> SyntaxError {
 }
 
 /// Parses a file that has one object in JSON.
-#[doc(hidden)]
 pub fn parse_json_object(
     text: &str,
 ) -> Result<serde_json::Map<String, serde_json::Value>, SyntaxError> {

@@ -228,7 +228,6 @@ fn convert_object(fields: &BTreeMap<String, Field>, value: &Value) -> Result<Val
 }
 
 /// Converts the elements of a list or set to the same type. This is text if one of them is text.
-#[must_use]
 pub fn alike(elements: Vec<Value>) -> Vec<Value> {
     let any_text = elements
         .iter()
@@ -260,7 +259,6 @@ fn as_text(value: Value) -> Value {
 }
 
 /// Converts `value` to the common type with `other`. This is the rule for `condition ? a : b`.
-#[must_use]
 pub fn unify(value: Value, other: &Value) -> Value {
     match (value, other) {
         (value @ (Value::Bool(_) | Value::Number(_)), Value::String(_)) => as_text(value),

@@ -51,7 +51,6 @@ pub struct ResourceValue {
 impl ResourceValue {
     /// Returns an attribute, as other expressions see it. As with the resource itself, only the
     /// configured attributes of a block are known.
-    #[must_use]
     pub fn attribute(&self, name: &str) -> Option<Value> {
         let value = self.attributes.get(name)?;
         match value {
@@ -67,7 +66,6 @@ impl ResourceValue {
 
     /// Returns an attribute for a reference to it. If the attribute is not configured, it is unknown until the resource
     /// is created, or until the data source is read.
-    #[must_use]
     pub fn asked_for(&self, name: &str, site: &Site) -> Value {
         let address = format!("{}.{name}", self.address);
         match self.attribute(name) {
@@ -167,7 +165,6 @@ impl fmt::Display for Why {
 
 impl Cause {
     /// Returns the option that can set the unknown value, if there is one.
-    #[must_use]
     pub fn option(&self) -> Option<&'static str> {
         let is_address = self.what.contains('.') && !self.what.contains(char::is_whitespace);
         match self.why {
@@ -178,13 +175,11 @@ impl Cause {
     }
 
     /// Returns all causes as one text, grouped by kind, and how to set the unknown values.
-    #[must_use]
     pub fn all(causes: &[Self]) -> String {
         Self::all_with_hints(causes, Self::hint)
     }
 
     /// Like [`Self::all`], for a command that has other options.
-    #[doc(hidden)]
     pub fn all_with_hints(causes: &[Self], hint_for: fn(&Self) -> String) -> String {
         let mut kinds: BTreeMap<(Why, String), Vec<String>> = BTreeMap::new();
         for cause in causes {
@@ -204,7 +199,6 @@ impl Cause {
     }
 
     /// Returns how to set the unknown value, as the end of a sentence; empty if there is no option.
-    #[must_use]
     pub fn hint(&self) -> String {
         self.option()
             .map_or_else(String::new, |option| format!("; set it with `{option}`"))
@@ -213,7 +207,6 @@ impl Cause {
 
 impl Unknown {
     /// Returns an unknown value with a single cause and its name.
-    #[must_use]
     pub fn of(why: Why, what: impl Into<String>, site: Site) -> Self {
         let what = what.into();
         Self {
@@ -224,14 +217,12 @@ impl Unknown {
     }
 
     /// Returns the known parts of its text, with `<expression>` for the others.
-    #[must_use]
     pub fn in_part(&self) -> String {
         let partial = self.partial.clone();
         partial.unwrap_or_else(|| format!("<{}>", self.expression))
     }
 
     /// Returns the unknown value of another expression that depends on it.
-    #[must_use]
     pub fn within(&self, expression: impl Into<String>) -> Self {
         Self {
             expression: expression.into(),
@@ -241,7 +232,6 @@ impl Unknown {
     }
 
     /// Returns one unknown value with the causes of several.
-    #[must_use]
     pub fn joined(expression: impl Into<String>, unknowns: &[Unknown]) -> Self {
         let mut causes: Vec<Cause> = unknowns
             .iter()
@@ -259,19 +249,16 @@ impl Unknown {
 
 impl Value {
     /// Returns text.
-    #[must_use]
     pub fn string(text: impl Into<String>) -> Self {
         Self::String(text.into())
     }
 
     /// Returns an integer.
-    #[must_use]
     pub fn whole(number: usize) -> Self {
         Self::Number(Number::from(number))
     }
 
     /// Returns the name of its type for messages.
-    #[must_use]
     pub fn type_name(&self) -> &'static str {
         match self {
             Self::Null => "null",
@@ -289,7 +276,6 @@ impl Value {
     }
 
     /// Returns the elements of a list, tuple or set.
-    #[must_use]
     pub fn elements(&self) -> Option<&[Value]> {
         match self {
             Self::Tuple(elements) | Self::List(elements) | Self::Set(elements) => Some(elements),
@@ -298,7 +284,6 @@ impl Value {
     }
 
     /// Returns the attributes of an object, map or resource.
-    #[must_use]
     pub fn attributes(&self) -> Option<&BTreeMap<String, Value>> {
         match self {
             Self::Object(attributes) | Self::Map(attributes) => Some(attributes),
@@ -308,13 +293,11 @@ impl Value {
     }
 
     /// Returns an attribute of an object, map or resource.
-    #[must_use]
     pub fn attribute(&self, name: &str) -> Option<&Value> {
         self.attributes()?.get(name)
     }
 
     /// Returns a text without conversion.
-    #[must_use]
     pub fn as_str(&self) -> Option<&str> {
         if let Self::String(text) = self {
             Some(text)
@@ -324,7 +307,6 @@ impl Value {
     }
 
     /// Returns a boolean. As in Terraform, it may be written as text.
-    #[must_use]
     pub fn as_bool(&self) -> Option<bool> {
         match self {
             Self::Bool(value) => Some(*value),
@@ -335,7 +317,6 @@ impl Value {
     }
 
     /// Returns a number. As in Terraform, it may be written as text.
-    #[must_use]
     pub fn as_number(&self) -> Option<Number> {
         match self {
             Self::Number(number) => Some(*number),
@@ -346,7 +327,6 @@ impl Value {
 
     /// Converts a primitive value to text; `None` for other values, and for numbers with infinitely
     /// many decimals.
-    #[must_use]
     pub fn to_text(&self) -> Option<String> {
         match self {
             Self::String(text) => Some(text.clone()),
@@ -381,7 +361,6 @@ impl Value {
     }
 
     /// Returns the unknown parts as one value; `None` if everything is known.
-    #[must_use]
     pub fn unknown(&self, expression: &str) -> Option<Unknown> {
         if let Self::Unknown(unknown) = self {
             return Some(unknown.clone());
@@ -392,7 +371,6 @@ impl Value {
     }
 
     /// Converts it to JSON like `terraform output -json`, with `<expression>` for unknown values.
-    #[must_use]
     pub fn to_json(&self) -> serde_json::Value {
         use serde_json::Value as Json;
         match self {
@@ -418,7 +396,6 @@ impl Value {
     }
 
     /// Returns a set of the elements, without duplicates and in Terraform's order.
-    #[must_use]
     pub fn set_of(mut elements: Vec<Value>) -> Self {
         elements.sort_by(Value::set_order);
         elements.dedup();

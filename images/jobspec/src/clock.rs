@@ -23,7 +23,6 @@ pub fn set_ahead(seconds: i64) {
 }
 
 /// Returns how many seconds this agent's clock is ahead of the machine's clock.
-#[must_use]
 pub fn ahead() -> i64 {
     AHEAD.load(Ordering::Relaxed)
 }
@@ -36,38 +35,32 @@ pub fn set_scale(scale: f64) {
 }
 
 /// Returns how many times faster than in Nomad the timers run.
-#[must_use]
 pub fn scale() -> f64 {
     SCALE.get().copied().unwrap_or(1.0)
 }
 
 /// Applies the time scale to one of Nomad's timers.
-#[must_use]
 pub fn scaled(timer: Duration) -> Duration {
     timer.div_f64(scale())
 }
 
 /// Applies the time scale to one of Nomad's timers in nanoseconds, as in job files. Negative values
 /// become zero.
-#[must_use]
 pub fn scaled_nanos(timer: Nanos) -> Duration {
     scaled(Duration::from_nanos(u64::try_from(timer).unwrap_or(0)))
 }
 
 /// Like [`scaled_nanos`], but returns nanoseconds.
-#[must_use]
 pub fn scaled_time(timer: Nanos) -> Nanos {
     Nanos::try_from(scaled_nanos(timer).as_nanos()).unwrap_or(Nanos::MAX)
 }
 
 /// Returns the current time of this agent's clock in nanoseconds since 1970.
-#[must_use]
 pub fn now() -> Nanos {
     machines().saturating_add(ahead().saturating_mul(1_000_000_000))
 }
 
 /// Returns the current time of the machine's clock in nanoseconds since 1970.
-#[must_use]
 pub fn machines() -> Nanos {
     let since = SystemTime::now()
         .duration_since(UNIX_EPOCH)
@@ -82,7 +75,6 @@ pub async fn sleep(duration: Duration) {
 }
 
 /// Formats a time in RFC 3339, UTC, with nanoseconds, like Go in JSON. 0 becomes Go's zero time.
-#[must_use]
 pub fn rfc3339(at: Nanos) -> String {
     if at == 0 {
         return "0001-01-01T00:00:00Z".to_owned();
@@ -101,7 +93,6 @@ pub fn rfc3339(at: Nanos) -> String {
 }
 
 /// Parses a time in RFC 3339 to nanoseconds since 1970; `None` if it is not valid.
-#[must_use]
 pub fn from_rfc3339(text: &str) -> Option<Nanos> {
     let number = |from: usize, to: usize| text.get(from..to)?.parse::<i64>().ok();
     let marks = [(4, '-'), (7, '-'), (10, 'T'), (13, ':'), (16, ':')];

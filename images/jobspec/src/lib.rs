@@ -32,7 +32,6 @@ pub const RAW_EXEC_NOT_SIMULATED: &[&str] = &[
 ];
 
 /// Formats several errors like Go's `multierror`.
-#[must_use]
 pub fn multierror(errors: &[String]) -> String {
     let noun = if errors.len() == 1 { "error" } else { "errors" };
     let mut text = format!("{} {noun} occurred:", errors.len());

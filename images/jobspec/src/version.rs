@@ -43,7 +43,6 @@ pub fn parse(text: &str) -> Result<Version, CannotFollow> {
 }
 
 /// Sets the version to follow. It must only be called once, at the start.
-#[doc(hidden)]
 pub fn follow(version: Version) {
     FOLLOWS
         .set(version)
@@ -52,7 +51,6 @@ pub fn follow(version: Version) {
 
 /// Returns the version whose behaviour the agent follows. Code whose behaviour depends on the version
 /// uses it: `followed() >= Version::new(2, 0, 1)`.
-#[doc(hidden)]
 pub fn followed() -> Version {
     if let Some(version) = IN_THIS_TEST.with_borrow(Clone::clone) {
         return version;
@@ -66,13 +64,11 @@ thread_local! {
 }
 
 /// Sets the followed version on this test's thread.
-#[doc(hidden)]
 pub fn follow_in_this_test(major: u64, minor: u64, patch: u64) {
     IN_THIS_TEST.set(Some(Version::new(major, minor, patch)));
 }
 
 /// Sets the reported version. It must only be called once, at the start.
-#[doc(hidden)]
 pub fn announce(version: String) {
     ANNOUNCES
         .set(version)
@@ -80,7 +76,6 @@ pub fn announce(version: String) {
 }
 
 /// Returns the version that the agent reports to others. It must not change the agent's behaviour.
-#[doc(hidden)]
 pub fn announced() -> String {
     let announced = ANNOUNCES.get().cloned();
     announced.unwrap_or_else(|| followed().to_string())

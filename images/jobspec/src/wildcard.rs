@@ -14,7 +14,6 @@ pub enum Wildcards {
 
 impl Wildcards {
     /// Returns whether the whole text matches the pattern.
-    #[must_use]
     pub fn matches(self, pattern: &str, text: &str) -> bool {
         let (mut pattern, mut text) = (pattern.chars(), text.chars());
         while let Some(wanted) = pattern.next() {

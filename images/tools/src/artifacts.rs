@@ -15,7 +15,6 @@ pub const PORT: u16 = 8080;
 pub const READY: &str = "serving artifacts";
 
 /// Runs the program, which takes no arguments.
-#[must_use]
 pub fn run(_args: &[String]) -> ExitCode {
     run_task(Ok(()), "usage: artifacts", async |()| {
         let Some(listener) = listen(PORT).await else {

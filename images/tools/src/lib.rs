@@ -30,7 +30,6 @@ use std::io::Write as _;
 use std::process::ExitCode;
 
 /// Prints what is wrong with the arguments, and the help. Returns the exit code for that.
-#[doc(hidden)]
 pub fn usage(problem: &str, help: &str) -> ExitCode {
     // If standard output is closed, there is no other place for the message.
     drop(writeln!(std::io::stdout(), "error: {problem}\n\n{help}"));

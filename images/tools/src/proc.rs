@@ -60,7 +60,6 @@ pub struct ProcessHandle {
 
 impl ProcessHandle {
     /// Returns whether the process still runs.
-    #[must_use]
     pub fn is_alive(self) -> bool {
         let stat = ProcessStat::of(self.pid);
         stat.is_some_and(|stat| stat.started == self.started && stat.state != 'Z')

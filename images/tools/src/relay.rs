@@ -44,7 +44,6 @@ struct Relay {
     secret: [u8; 32],
 }
 
-#[must_use]
 pub fn run(args: &[String]) -> ExitCode {
     crate::allow_all_open_files();
     if args == [STDIO] {

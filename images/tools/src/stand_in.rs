@@ -45,7 +45,6 @@ struct Options {
 }
 
 /// Runs the program. `args` are the arguments after `stand-in`.
-#[must_use]
 pub fn run(args: &[String]) -> ExitCode {
     run_task(parse(args), USAGE, async |options| serve(&options).await)
 }

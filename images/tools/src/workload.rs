@@ -67,13 +67,11 @@ struct Options {
 }
 
 /// Runs the workload. `args` are the arguments after `workload`.
-#[must_use]
 pub fn run(args: &[String]) -> ExitCode {
     run_task(parse(args), USAGE, serve)
 }
 
 /// Runs one of the programs for sample jobs, or says what is wrong with its arguments.
-#[doc(hidden)]
 pub fn run_task<T>(
     options: Result<T, String>,
     usage: &str,
@@ -96,7 +94,6 @@ pub fn run_task<T>(
 }
 
 /// Prints a line to the task's log. It is not an error if the log is closed.
-#[doc(hidden)]
 pub fn say(line: &str) {
     let mut out = std::io::stdout().lock();
     let _unread = writeln!(out, "{line}");
@@ -258,7 +255,6 @@ fn address() -> Ipv4Addr {
         .unwrap_or(Ipv4Addr::UNSPECIFIED)
 }
 
-#[doc(hidden)]
 pub async fn listen(port: u16) -> Option<TcpListener> {
     match TcpListener::bind((address(), port)).await {
         Ok(listener) => Some(listener),
@@ -269,7 +265,6 @@ pub async fn listen(port: u16) -> Option<TcpListener> {
     }
 }
 
-#[doc(hidden)]
 pub async fn asked_to_end(term: &mut Signal, int: &mut Signal) -> &'static str {
     tokio::select! {
         _ = term.recv() => "SIGTERM",

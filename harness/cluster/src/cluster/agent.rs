@@ -14,24 +14,20 @@ pub struct Agent<'a> {
 }
 
 impl Agent<'_> {
-    #[must_use]
     pub fn name(&self) -> &AgentName {
         &self.info.name
     }
 
-    #[must_use]
     pub fn role(&self) -> Role {
         self.info.role
     }
 
     /// Returns its address, role and architecture.
-    #[must_use]
     pub fn info(&self) -> &AgentInfo {
         self.info
     }
 
     /// Returns the client of its HTTP API, with the management token.
-    #[must_use]
     pub fn api(&self) -> Api {
         self.cluster.inner.api(self.name())
     }

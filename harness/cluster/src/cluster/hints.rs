@@ -54,7 +54,6 @@ const METHODS: &[(&str, &str)] = &[
 ];
 
 /// Replaces the options that a message quotes or recommends.
-#[must_use]
 pub fn with_methods(text: &str) -> String {
     let quoted = regex!(r"()`--([a-z-]+) ?([^`\n]*)`");
     let in_hint = regex!(

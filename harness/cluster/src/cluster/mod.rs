@@ -120,7 +120,6 @@ impl Drop for Cluster {
 #[doc(hidden)]
 impl Cluster {
     /// Takes over a cluster that was started for this setup.
-    #[must_use]
     pub fn new(inner: LocalCluster, setup: TestClusterSetup) -> Self {
         setup.announce(&inner);
         Self {
@@ -139,7 +138,6 @@ impl Cluster {
 
     /// Returns a value that does not keep the cluster. Otherwise, a test that still has a deployment could not give a
     /// shared cluster back.
-    #[must_use]
     pub fn handle(&self) -> Self {
         Self {
             inner: self.inner.clone(),
@@ -244,19 +242,16 @@ impl Cluster {
     }
 
     /// Returns the cluster's name.
-    #[must_use]
     pub fn name(&self) -> &str {
         self.inner.name()
     }
 
     /// Returns the program that the agents run.
-    #[must_use]
     pub fn engine(&self) -> &EngineInfo {
         self.inner.engine()
     }
 
     /// Returns the cluster as the target of faults, probes and scenarios. No other test gets a shared cluster after this.
-    #[must_use]
     pub fn target(&self) -> &LocalCluster {
         self.changes().is_disturbed = true;
         &self.inner
@@ -281,7 +276,6 @@ impl Cluster {
     }
 
     /// Returns a process of Consul or Vault, e.g. `consul.server-1` or `vault.server`.
-    #[must_use]
     pub fn companion(&self, name: &str) -> Option<Companion> {
         self.inner
             .companions()
@@ -290,7 +284,6 @@ impl Cluster {
     }
 
     /// Returns the agent with this name, e.g. `server-1`.
-    #[must_use]
     pub fn agent(&self, name: &str) -> Option<Agent<'_>> {
         self.agents().find(|agent| agent.name().as_str() == name)
     }
@@ -340,7 +333,6 @@ impl Cluster {
     }
 
     /// Returns the folder that gets the logs of the agents and tasks when the cluster is dropped.
-    #[must_use]
     pub fn log_folder(&self) -> &Path {
         &self.log_folder
     }

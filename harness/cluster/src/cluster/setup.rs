@@ -203,7 +203,6 @@ pub struct TestClusterSetup {
 
 impl TestClusterSetup {
     /// Returns the user's listener, or one whose lines the test runner shows if the test fails.
-    #[must_use]
     pub fn progress(&self) -> ProgressReporter {
         self.listener.clone().unwrap_or_else(|| {
             ProgressReporter::new(|event| match event {

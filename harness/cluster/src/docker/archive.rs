@@ -63,7 +63,6 @@ pub struct ImageRecipe {
 
 impl ImageRecipe {
     /// Returns an empty image.
-    #[must_use]
     pub fn new(arch: Arch) -> Self {
         Self {
             arch,
@@ -249,13 +248,11 @@ pub struct ImageArchive {
 
 impl ImageArchive {
     /// Returns the image's name with its tag.
-    #[must_use]
     pub fn name(&self) -> &str {
         &self.name
     }
 
     /// Returns the size of the archive in bytes, without headers.
-    #[must_use]
     pub fn size(&self) -> u64 {
         self.layer_bytes
     }
@@ -292,19 +289,16 @@ impl ImageArchive {
     }
 
     /// Returns the archive as a stream, which is written on its own thread.
-    #[must_use]
     pub fn stream(self) -> BoxStream<'static, io::Result<Bytes>> {
         self.pieces(|archive, out| archive.write(out))
     }
 
     /// Returns only the files as a stream in tar format. They are put on top of a base image.
-    #[must_use]
     pub fn layer(self) -> BoxStream<'static, io::Result<Bytes>> {
         self.pieces(|archive, out| archive.recipe.write_layer(out))
     }
 
     /// Returns the image's content.
-    #[must_use]
     pub fn recipe(&self) -> &ImageRecipe {
         &self.recipe
     }
@@ -410,7 +404,6 @@ pub(crate) fn of_files<'a>(
 
 /// Returns a tar archive of files and folders, for a container that was not started yet. Everything
 /// belongs to `owner`.
-#[must_use]
 pub fn upload(owner: u32, folders: &[(&str, u32)], files: &[(String, &str)]) -> Bytes {
     let folders = folders
         .iter()
@@ -447,7 +440,6 @@ pub struct ArchiveMember {
 }
 
 impl ArchiveMember {
-    #[must_use]
     pub fn file(path: impl Into<String>, mode: u32, text: &str) -> Self {
         Self {
             path: path.into(),
@@ -457,7 +449,6 @@ impl ArchiveMember {
     }
 
     /// Returns a symbolic link.
-    #[must_use]
     pub fn link(path: impl Into<String>, target: &str) -> Self {
         Self {
             path: path.into(),
@@ -469,7 +460,6 @@ impl ArchiveMember {
 
 /// Returns a tar archive of these members. Parent folders must be in the image, or the engine creates
 /// them.
-#[must_use]
 pub fn bundle(members: &[ArchiveMember]) -> Bytes {
     let mut tar = tar::Builder::new(Vec::new());
     for member in members {

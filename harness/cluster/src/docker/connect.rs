@@ -95,7 +95,6 @@ pub enum ConnectError {
 
 impl ConnectError {
     /// Returns the command that fixes it.
-    #[must_use]
     pub fn hint(&self) -> Option<String> {
         let hint = match self {
             Self::Unreachable {
@@ -140,7 +139,6 @@ impl ConnectError {
 
 /// Returns whether the user configured an engine with `DOCKER_HOST` or a context of the docker command.
 /// This is also true if the configuration cannot be read.
-#[must_use]
 pub fn is_named(environment: &Environment) -> bool {
     !daemon_address(environment).is_ok_and(|address| address.origin == Origin::Usual)
 }
@@ -162,9 +160,6 @@ pub async fn is_absent(environment: &Environment) -> bool {
 const PODMAN: &str = "Podman Engine";
 
 /// Connects to the engine that the docker command would use, and negotiates an API version.
-///
-/// # Errors
-/// [`ConnectError`].
 pub async fn connect(environment: &Environment) -> Result<Docker, ConnectError> {
     let address = daemon_address(environment)?;
     address.connect(Some(UserLogins::of(environment))).await

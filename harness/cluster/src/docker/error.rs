@@ -75,7 +75,6 @@ impl DockerError {
     }
 
     /// Returns the command that fixes it.
-    #[must_use]
     pub fn hint(&self) -> Option<String> {
         let hint = match self.trouble {
             DockerErrorKind::Unreachable => "rehearse doctor",

@@ -38,7 +38,6 @@ pub const ENGINE: &str = "rehearse.engine";
 pub const ORIGIN: &str = "rehearse.origin";
 
 /// Returns the label's value.
-#[must_use]
 pub fn get<'a>(labels: &'a Labels, key: &str) -> Option<&'a str> {
     labels.get(key).map(String::as_str)
 }
@@ -61,20 +60,17 @@ pub(crate) fn set(labels: &mut Labels, key: &str, value: impl ToString) {
 
 /// Returns whether an object belongs to a short-lived helper. Its labels may name the agent that it
 /// helps.
-#[must_use]
 pub fn is_tool(labels: &Labels) -> bool {
     get(labels, ROLE) == Some(TOOL)
 }
 
 /// Returns whether an object is the container of an agent.
-#[must_use]
 pub fn is_agent(labels: &Labels) -> bool {
     get(labels, AGENT).is_some() && !is_tool(labels)
 }
 
 /// Returns the labels of a short-lived container without a cluster. If the process is killed, the next
 /// sweep finds it by them.
-#[must_use]
 pub fn of_tool(run: &str) -> Labels {
     let owner = OwnerProcess::this();
     [
@@ -102,8 +98,6 @@ pub const READY: &str = "rehearse.ready";
 pub(crate) const COMPANION: &str = "rehearse.companion";
 
 /// Returns whether `rehearse` has given this tag to an image. The user's own tags and images can have our labels, too.
-#[doc(hidden)]
-#[must_use]
 pub fn is_own_tag(tag: &str) -> bool {
     tag.starts_with("localhost/rehearse/")
 }

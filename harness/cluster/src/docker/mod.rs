@@ -197,7 +197,6 @@ pub struct ContainerPlan {
 impl ContainerPlan {
     /// Returns the plan of a short-lived container without network, volumes and host name. It runs as
     /// root unless `user` is set.
-    #[must_use]
     pub fn alone(name: String, image: String, platform: String, command: Vec<String>) -> Self {
         Self {
             name,
@@ -282,7 +281,6 @@ pub enum ExecChunk {
 
 impl ExecChunk {
     /// Returns the bytes of either stream.
-    #[must_use]
     pub fn bytes(&self) -> &Bytes {
         match self {
             Self::Out(bytes) | Self::Err(bytes) => bytes,
@@ -290,7 +288,6 @@ impl ExecChunk {
     }
 
     /// Joins pieces. A character may begin in one and end in the next.
-    #[doc(hidden)]
     pub fn text_of<'p>(pieces: impl IntoIterator<Item = &'p Self>) -> String {
         let bytes: Vec<u8> = pieces.into_iter().flat_map(Self::bytes).copied().collect();
         String::from_utf8_lossy(&bytes).into_owned()
@@ -306,7 +303,6 @@ pub struct RunningExec {
 }
 
 /// The standard output and input of a command in a container. Whatever it prints on standard error is a read error.
-#[doc(hidden)]
 pub type ExecStream = Join<Pin<Box<dyn AsyncRead + Send>>, Pin<Box<dyn AsyncWrite + Send>>>;
 
 /// Selects the objects that have all of these labels. `None` accepts any value.
@@ -329,7 +325,6 @@ pub trait AgentRuntime: Send + Sync {
 
     /// Returns whether this process reaches the addresses of a network. It does only if it is the network's gateway. No
     /// connection is tried, because an address may be that of another machine, e.g. in a VPN.
-    #[doc(hidden)]
     fn has_route_to(&self, subnet: Subnet) -> bool {
         let interfaces = nix::ifaddrs::getifaddrs().into_iter().flatten();
         let mut own =
@@ -343,13 +338,11 @@ pub trait AgentRuntime: Send + Sync {
     }
 
     /// Returns the files that a container has written outside of its mounts, and the folders of its unnamed volumes.
-    #[doc(hidden)]
     async fn unsaved_paths(&self, _container: &str) -> Option<Vec<String>> {
         None
     }
 
     /// Returns whether a file or a folder of a container is empty.
-    #[doc(hidden)]
     async fn is_empty_path(&self, _container: &str, _path: &str) -> Option<bool> {
         None
     }
@@ -383,7 +376,6 @@ pub trait AgentRuntime: Send + Sync {
         layer: BoxStream<'static, std::io::Result<Bytes>>,
     ) -> Result<(), DockerError>;
     /// Makes an image of a container that has ended.
-    #[doc(hidden)]
     async fn commit(&self, _id: &str, plan: &LayerPlan) -> Result<(), DockerError> {
         Err(DockerErrorKind::Other.error("make image", &plan.name, "this engine has no images"))
     }
@@ -468,7 +460,6 @@ pub trait AgentRuntime: Send + Sync {
     /// Starts a command in a container.
     async fn exec(&self, id: &str, command: &[String]) -> Result<RunningExec, DockerError>;
     /// Starts a command whose input ends when the stream is dropped. The stream belongs to the caller's runtime.
-    #[doc(hidden)]
     async fn exec_stream(&self, id: &str, _command: &[String]) -> Result<ExecStream, DockerError> {
         let why = "this engine cannot give it input";
         Err(DockerErrorKind::Other.error("run a command in container", id, why))

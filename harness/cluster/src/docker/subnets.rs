@@ -38,7 +38,6 @@ pub struct UsedAddresses {
 impl UsedAddresses {
     /// Collects the addresses that are used by Docker networks and by the routes of this machine (the
     /// text of `/proc/net/route`, if it exists).
-    #[must_use]
     pub fn new(networks: &[NetworkFacts], routes: Option<&str>) -> Self {
         Self {
             networks: networks
@@ -115,7 +114,6 @@ pub struct SubnetTaken;
 
 impl SubnetTaken {
     /// Returns the command that fixes it.
-    #[must_use]
     pub fn hint(&self) -> Option<String> {
         Some("docker network prune    # or: rehearse sweep".to_owned())
     }

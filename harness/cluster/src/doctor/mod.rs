@@ -38,7 +38,6 @@ pub enum DoctorSeverity {
 
 impl DoctorSeverity {
     /// Returns its name.
-    #[must_use]
     pub fn word(self) -> &'static str {
         match self {
             Self::Ok => "ok",
@@ -108,7 +107,6 @@ impl DoctorFinding {
 }
 
 /// Returns whether a cluster can start here, as far as this was tried.
-#[must_use]
 pub fn can_start(findings: &[DoctorFinding]) -> bool {
     findings
         .iter()

@@ -37,7 +37,6 @@ pub enum ProbeError {
 
 impl ProbeError {
     /// Returns the command that repairs it.
-    #[must_use]
     pub fn hint(&self, place: DockerHostKind) -> Option<String> {
         match self {
             Self::NotWorking(why) => Some(repair_command(&why.fault, why.arch, place)),
@@ -59,9 +58,6 @@ fn program(arch: Arch) -> &'static [u8] {
 
 /// Finds out whether programs of the architecture work in the engine's containers. `own` are labels for
 /// the container, so that it can be found and removed after a crash.
-///
-/// # Errors
-/// [`ProbeError`].
 pub async fn probe(
     docker: &dyn AgentRuntime,
     arch: Arch,

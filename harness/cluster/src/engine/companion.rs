@@ -34,7 +34,6 @@ impl Source {
     }
 
     /// Downloads and verifies this release.
-    #[must_use]
     pub fn version(version: Version) -> Self {
         Self {
             binary: None,

@@ -52,7 +52,6 @@ pub enum CompanionError {
 }
 
 impl CompanionError {
-    #[must_use]
     pub fn hint(&self) -> Option<String> {
         match self {
             Self::Simulated => Some(

@@ -162,7 +162,6 @@ pub enum EngineError {
 
 impl EngineError {
     /// Returns the command that fixes it.
-    #[must_use]
     pub fn hint(&self) -> Option<String> {
         let hint = match self {
             Self::NoSimulator { arch, .. }

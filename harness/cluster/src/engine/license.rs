@@ -14,7 +14,6 @@ use super::{EngineError, EngineRequest};
 pub struct License(String);
 
 impl License {
-    #[must_use]
     pub fn text(&self) -> &str {
         &self.0
     }

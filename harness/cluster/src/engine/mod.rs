@@ -22,7 +22,6 @@ mod embedded;
 mod error;
 mod fallback;
 mod foreign;
-#[doc(hidden)]
 pub mod gateway;
 mod image;
 mod images;
@@ -63,13 +62,11 @@ pub use elf::ElfError;
 pub use license::{License, LicenseError, license};
 pub use release::{ReleaseError, ReleaseSource};
 pub(crate) use simulator::find_native as built_in;
-#[doc(hidden)]
 pub use tested::DEFAULT_VERSION;
 pub use tested::{TESTED, tested_text};
 pub(crate) use tested::{have_run, tested_instead_of};
 pub use upgrade_program::UpgradeProgram;
 pub(crate) use upgrade_program::next_of;
-#[doc(hidden)]
 pub use upgrade_program::unsupported as unsupported_upgrade;
 pub use workbench::workbench;
 
@@ -188,14 +185,11 @@ impl EngineRequest {
     }
 
     /// Returns whether the request names a program, an image or a version of Nomad.
-    #[doc(hidden)]
-    #[must_use]
     pub fn names_nomad(&self) -> bool {
         self.image.is_some() || !self.binaries.is_empty() || self.version.is_some()
     }
 
     /// Returns the version of Nomad, if that is known before a cluster is started.
-    #[doc(hidden)]
     pub async fn named_version(&self) -> Option<Version> {
         if self.version.is_some()
             || self.image.is_some()
@@ -308,7 +302,6 @@ pub struct ProgramProvider<'a> {
     /// Why the default release is too old for the cluster.
     pub(crate) why_newer: Option<&'a str>,
     /// The version that the user's machines install. It runs if no Nomad is named.
-    #[doc(hidden)]
     pub original_version: Option<Version>,
     /// The architectures of the clients that will run the program.
     pub(crate) client_archs: BTreeSet<Arch>,
@@ -317,7 +310,6 @@ pub struct ProgramProvider<'a> {
 }
 
 impl<'a> ProgramProvider<'a> {
-    #[must_use]
     pub fn new(
         environment: &'a Environment,
         docker: &'a dyn AgentRuntime,
@@ -414,9 +406,6 @@ impl<'a> ProgramProvider<'a> {
 }
 
 /// Provides the requested program and loads its image into the Docker engine.
-///
-/// # Errors
-/// [`EngineError`].
 pub async fn provide(
     request: &EngineRequest,
     arch: Arch,

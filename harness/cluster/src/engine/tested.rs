@@ -26,7 +26,6 @@ const LAWS_CHECKED: &[Version] = &[
 ];
 
 /// Returns a note that says whether this project has been run on a version.
-#[must_use]
 pub fn tested_text(version: &Version) -> String {
     if is_among(version, TESTED) {
         return format!("rehearse has been run on Nomad {version}");

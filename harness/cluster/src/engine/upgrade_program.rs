@@ -99,7 +99,6 @@ fn request_for(
 const MINOR_STEP_MAX: usize = 2;
 
 /// Returns what Nomad does not support in an upgrade, according to its upgrade guide.
-#[must_use]
 pub fn unsupported(from: &Version, to: &Version) -> Vec<String> {
     let mut warnings = Vec::new();
     if numbers(to) < numbers(from) {

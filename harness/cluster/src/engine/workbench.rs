@@ -202,7 +202,6 @@ impl ProgramProvider<'_> {
 
     /// Returns an image that also has the real `nomad` and `curl`, where only the shims find them. There is none for
     /// simulated agents, an image of the user, or a machine whose programs do not run in containers.
-    #[doc(hidden)]
     pub async fn workbench_with_nomad(
         &self,
         request: &EngineRequest,

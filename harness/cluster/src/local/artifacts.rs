@@ -58,7 +58,6 @@ fn set_query(url: &mut Url, pairs: &[(String, String)]) {
 impl LocalCluster {
     /// Downloads the source of an artifact, and returns the source at which clients find it. Returns `None` for a kind of
     /// source that only Nomad can get.
-    #[doc(hidden)]
     pub async fn provide_artifact(&self, source: &str) -> Result<Option<String>, Error> {
         let Some((url, _)) = parse(source) else {
             return Ok(None);
@@ -70,15 +69,12 @@ impl LocalCluster {
     }
 
     /// Returns whether [`Self::serve_artifact`] works on this cluster.
-    #[doc(hidden)]
-    #[must_use]
     pub fn can_serve_artifacts(&self) -> bool {
         let has_containers = self.docker.processes().is_none();
         has_containers && self.record.tools.is_some() && self.record.spec.adoption.is_none()
     }
 
     /// Serves this content in place of the URL `source`, and returns the source at which clients find it.
-    #[doc(hidden)]
     pub async fn serve_artifact(&self, source: &str, content: &[u8]) -> Result<String, Error> {
         let (url, options) = split_options(Url::parse(source)?);
         // Other users of this machine can reach the server, but cannot guess this. Two versions of a job may get

@@ -93,7 +93,6 @@ pub struct AdoptedClusterAccess {
 }
 
 /// Returns a name that a certificate is valid for; without any, the address at which agents are reached.
-#[must_use]
 pub fn name_in(certificate: &str) -> String {
     first_dns_name(certificate)
         // An address would be used as it is, and lead away from this machine.
@@ -168,14 +167,11 @@ pub(super) async fn logs(
 
 impl LocalCluster {
     /// Returns how to get into the cluster, if its agents run with their own files.
-    #[doc(hidden)]
-    #[must_use]
     pub fn as_written(&self) -> Option<&AdoptedClusterAccess> {
         self.as_written.as_ref()
     }
 
     /// Runs the command `consul` beside the Consul agent of a machine, which need not run Nomad.
-    #[doc(hidden)]
     pub async fn run_consul(
         &self,
         machine: &AgentName,

@@ -15,7 +15,6 @@ const BYTES_MAX: u64 = 1 << 30;
 impl LocalCluster {
     /// Copies a file or a folder to this path of all clients. With `is_shared`, any user of a container may change the
     /// copy. Otherwise, only the agent's user has access.
-    #[doc(hidden)]
     pub async fn copy_to_clients(
         &self,
         from: &Path,

@@ -240,7 +240,6 @@ impl LocalCluster {
     }
 
     /// Returns what its tasks can reach.
-    #[doc(hidden)]
     pub async fn job_network(&self) -> Result<JobNetwork, DockerError> {
         let labels = self.common_of(&self.agents[0].name).await?.labels;
         Ok(match allowed_hosts(&labels) {

@@ -142,14 +142,12 @@ impl std::fmt::Debug for LifecycleError {
 }
 
 /// Returns the command that creates a cluster again.
-#[must_use]
 pub fn recreate_hint(cluster: &str) -> String {
     format!("rehearse down {cluster} && rehearse up {cluster}    # creates it again")
 }
 
 impl LifecycleError {
     /// Returns the command that fixes it.
-    #[must_use]
     pub fn hint(&self) -> Option<String> {
         match self {
             Self::Absent { .. } => Some("rehearse ls".to_owned()),
@@ -277,9 +275,6 @@ pub async fn check(
 
 impl LocalCluster {
     /// Returns the agents with these names; all agents if the list is empty.
-    ///
-    /// # Errors
-    /// [`LifecycleError::NoAgent`].
     pub fn named(&self, names: &[String]) -> Result<Vec<AgentName>, LifecycleError> {
         self.named_among(
             names,
@@ -371,7 +366,6 @@ impl LocalCluster {
     }
 
     /// Like [`LocalCluster::start_agents`], but heals the networks of all agents except the `unhealed`.
-    #[doc(hidden)]
     pub async fn heal_and_start(
         &self,
         agents: &[AgentName],
@@ -461,7 +455,6 @@ impl LocalCluster {
     }
 
     /// Returns whether the engine is known to start no program of an image's architecture.
-    #[doc(hidden)]
     pub async fn lacks_emulator(&self, arch: &str) -> bool {
         let Ok(arch) = arch.parse::<Arch>() else {
             return false;
@@ -568,9 +561,6 @@ impl LocalCluster {
     }
 
     /// Removes the whole cluster.
-    ///
-    /// # Errors
-    /// [`LifecycleError`].
     pub async fn tear_down(self, progress: &ProgressReporter) -> Result<(), LifecycleError> {
         self.remove(progress).await
     }

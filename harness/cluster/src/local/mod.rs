@@ -13,7 +13,6 @@
 
 mod addresses;
 mod artifacts;
-#[doc(hidden)]
 pub mod as_written;
 mod authority;
 mod bring_up;
@@ -48,7 +47,6 @@ mod responder;
 mod route;
 mod sample_jobs;
 pub(crate) mod saved_logs;
-#[doc(hidden)]
 pub mod snapshot;
 mod sweep;
 mod task_exec;
@@ -93,11 +91,9 @@ pub use folder::{
     AgentRecord, CliFiles, ClusterFolder, ClusterFolderError, ClusterLock, ClusterRecord,
     StartPhase, StateRoot,
 };
-#[doc(hidden)]
 pub use job_network::{CloseError, JobNetwork};
 pub use lifecycle::{LifecycleError, check, recreate_hint, tear_down};
 pub use request::ClusterRequest;
-#[doc(hidden)]
 pub use route::ClusterUnreachable;
 pub use sweep::{
     ClusterSummary, LocalClusterState, RemovedObjects, SweepError, SweepResult, list, sweep,
@@ -166,7 +162,6 @@ pub enum OpenError {
 
 impl OpenError {
     /// Returns the command that fixes it.
-    #[must_use]
     pub fn hint(&self) -> Option<String> {
         match self {
             Self::Folder(error) => error.hint(),
@@ -183,9 +178,6 @@ impl OpenError {
 
 impl LocalCluster {
     /// Opens an existing cluster, whatever the state of its agents.
-    ///
-    /// # Errors
-    /// [`OpenError`].
     pub async fn open(
         name: &str,
         root: &StateRoot,
@@ -322,7 +314,6 @@ impl LocalCluster {
 
     /// Leaves these clients out of [`Target::agents`](rehearse_nomad::target::Target::agents), and lists all others again.
     /// They keep running, but get no faults and no files.
-    #[doc(hidden)]
     pub fn hide_clients(&mut self, is_hidden: impl Fn(&AgentName) -> bool) {
         self.agents.append(&mut self.hidden_clients);
         let hidden = self.agents.extract_if(.., |agent| {
@@ -331,20 +322,16 @@ impl LocalCluster {
         self.hidden_clients = hidden.collect();
     }
 
-    #[doc(hidden)]
-    #[must_use]
     pub fn hidden_clients(&self) -> &[AgentInfo] {
         &self.hidden_clients
     }
 
     /// Returns the description of the cluster.
-    #[must_use]
     pub fn record(&self) -> &ClusterRecord {
         &self.record
     }
 
     /// Returns the cluster's folder.
-    #[must_use]
     pub fn folder(&self) -> &ClusterFolder {
         &self.folder
     }
@@ -355,13 +342,11 @@ impl LocalCluster {
     }
 
     /// Returns the Docker engine.
-    #[must_use]
     pub fn docker(&self) -> &Arc<dyn AgentRuntime> {
         &self.docker
     }
 
     /// Returns the program that the agents run.
-    #[must_use]
     pub fn engine_info(&self) -> &EngineInfo {
         &self.record.engine
     }
@@ -370,7 +355,6 @@ impl LocalCluster {
     ///
     /// # Panics
     /// If there is no such agent. Use names from [`ClusterRecord::agents`].
-    #[must_use]
     pub fn container(&self, agent: &AgentName) -> &str {
         if let Some(member) = self.member(agent) {
             return &member.container;

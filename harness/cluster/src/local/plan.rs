@@ -337,7 +337,6 @@ pub enum AgentSetupError {
     #[error(transparent)]
     Close(super::CloseError),
     /// A way from this process to its API.
-    #[doc(hidden)]
     #[error(transparent)]
     Reach(super::ClusterUnreachable),
     /// The state of another cluster.

@@ -170,7 +170,6 @@ impl LocalCluster {
     }
 
     /// Returns why the clients cannot run containers, although such a cluster should.
-    #[doc(hidden)]
     pub async fn container_failure(&self) -> Option<String> {
         match self.proxy_failure().await {
             None => self.driver_failure().await,

@@ -29,10 +29,8 @@ pub struct ClusterRequest {
     /// Architectures of whole roles. Those of single agents win.
     pub role_archs: Vec<(Role, Arch)>,
     /// What the user has set for single agents. Those in `spec` are made up for jobs.
-    #[doc(hidden)]
     pub agent_settings: BTreeMap<AgentName, BTreeMap<String, String>>,
     /// Whether the architecture in `spec` is the user's choice.
-    #[doc(hidden)]
     pub has_arch: bool,
     pub engine: EngineRequest,
     /// Whether it only shows what `rehearse` does, so that simulated agents will do if there is no Nomad.
@@ -43,23 +41,18 @@ pub struct ClusterRequest {
     pub machines: Option<Arc<dyn AdoptedMachines>>,
     pub snapshot: Option<Arc<Snapshot>>,
     /// The cluster that this one is like.
-    #[doc(hidden)]
     pub twin: Option<Twin>,
     /// The range from which the cluster's network is taken.
     pub subnet: Option<Subnet>,
     pub options: BringUpOptions,
     pub job_network: JobNetwork,
     /// Hostnames that lead the tasks of a closed cluster to one of its clients.
-    #[doc(hidden)]
     pub client_aliases: BTreeMap<String, AgentName>,
     /// Where the logs of an ephemeral cluster go if its process is killed.
-    #[doc(hidden)]
     pub log_folder: Option<std::path::PathBuf>,
     /// Why the default release is too old for the command's jobs, scenarios or Terraform files.
-    #[doc(hidden)]
     pub why_newer: Option<String>,
     /// What reports and inventories must say about the files that the agents come from.
-    #[doc(hidden)]
     pub origin: Vec<RunFinding>,
     /// The roles whose number of agents the user has chosen. Scenarios and jobs may change the others.
     fixed_counts: Vec<Role>,
@@ -82,7 +75,6 @@ impl fmt::Debug for ClusterRequest {
 }
 
 impl ClusterRequest {
-    #[must_use]
     pub fn new(spec: ClusterSpec, engine: EngineRequest) -> Self {
         Self {
             spec,
@@ -118,7 +110,6 @@ impl ClusterRequest {
     }
 
     /// Returns the number that [`Self::fix_count`] has set.
-    #[must_use]
     pub fn fixed_count(&self, role: Role) -> Option<u16> {
         self.fixed_counts.contains(&role).then_some(match role {
             Role::Server => self.spec.servers,
@@ -127,8 +118,6 @@ impl ClusterRequest {
     }
 
     /// Returns whether the user has named an architecture for the clients.
-    #[doc(hidden)]
-    #[must_use]
     pub fn names_client_arch(&self) -> bool {
         self.has_arch
             || self
@@ -138,8 +127,6 @@ impl ClusterRequest {
     }
 
     /// Returns the keys that the user has set for single agents.
-    #[doc(hidden)]
-    #[must_use]
     pub fn agent_keys(&self) -> BTreeSet<String> {
         self.agent_settings
             .values()
@@ -157,7 +144,6 @@ impl ClusterRequest {
     }
 
     /// Makes the cluster a twin of another one. What the request has chosen so far wins.
-    #[doc(hidden)]
     pub fn make_like(&mut self, original: OriginalCluster) {
         let engine = &mut self.engine;
         if !engine.names_nomad() && !matches!(engine.kind, EngineKind::Binary | EngineKind::Image) {
@@ -180,7 +166,6 @@ impl ClusterRequest {
     }
 
     /// Gives a twin only the clients that [`Twin::need`] has asked for, and those that scenarios need.
-    #[doc(hidden)]
     pub fn fit_to_twin(&mut self) {
         if let Some(twin) = self.twin.as_ref().filter(|twin| twin.has_needs())
             && self.fixed_count(Role::Client).is_none()

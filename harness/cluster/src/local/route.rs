@@ -55,7 +55,6 @@ pub struct ClusterUnreachable {
 
 impl ClusterUnreachable {
     /// Returns what avoids it.
-    #[must_use]
     pub fn hint(&self) -> String {
         "--target process    # or run on the daemon's machine; a container there needs the network `host`".to_owned()
     }
@@ -222,14 +221,11 @@ async fn running_ports(docker: &dyn AgentRuntime, record: &ClusterRecord) -> Vec
 
 impl LocalCluster {
     /// Checks that something leads from this process to the agents. Their logs and containers need no such way.
-    #[doc(hidden)]
     pub async fn check_reach(&self) -> Result<(), ClusterUnreachable> {
         self.reach.check(self.docker.as_ref(), &self.record).await
     }
 
     /// Returns whether the addresses of its APIs are ports of this process, and end with it.
-    #[doc(hidden)]
-    #[must_use]
     pub fn is_tunnelled(&self) -> bool {
         matches!(self.reach, ClusterRoute::Tunnel(_))
     }

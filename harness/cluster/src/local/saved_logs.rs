@@ -28,7 +28,6 @@ const ANSWER_WITHIN: Duration = Duration::from_secs(3);
 
 /// Returns `target/rehearsals/PROGRAM/TEST/KIND-NUMBER`, and removes what an earlier run of the test has left there.
 /// When nextest retries the test, `-try-NUMBER` follows.
-#[must_use]
 pub fn folder_for_test(kind: &str) -> PathBuf {
     static COUNTS: Mutex<BTreeMap<PathBuf, usize>> = Mutex::new(BTreeMap::new());
     let program = std::env::current_exe().unwrap_or_default();
@@ -86,7 +85,6 @@ fn file_name(text: &str) -> String {
 }
 
 /// Adds to what the saved logs must not show. It is in a file, because a reaper may write them.
-#[doc(hidden)]
 pub fn store_secrets(cluster: &LocalCluster, secrets: &RunSecrets) -> io::Result<()> {
     let mut all = stored_secrets(cluster)?;
     all.add_all(secrets);

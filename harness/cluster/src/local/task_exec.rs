@@ -17,7 +17,6 @@ echo "found no process of the task"; exit 125"#;
 
 impl LocalCluster {
     /// Returns the exit code, and the pieces of both streams in the order in which they arrived.
-    #[doc(hidden)]
     pub async fn exec_in_task(
         &self,
         client: &AgentName,

@@ -20,7 +20,6 @@ const UPLOADED: &str = "task-programs";
 
 impl LocalCluster {
     /// Returns the path at which a task finds the program, and the image for a task in a container.
-    #[doc(hidden)]
     pub async fn provide_program(
         &self,
         program: &Path,

@@ -62,7 +62,6 @@ pub struct PkiFinding {
 
 impl PkiReport {
     /// Returns whether agents would accept everything.
-    #[must_use]
     pub fn is_sound(&self) -> bool {
         self.findings.iter().all(|finding| !finding.fatal)
     }
@@ -86,7 +85,6 @@ impl PkiReport {
 
 /// Reads a folder and checks it as agents of `region` would at the time `now`: chains, names, usages,
 /// keys, expiry, file modes and the gossip key. Reports all problems at once.
-#[must_use]
 pub fn inspect(dir: &Path, region: &str, now: OffsetDateTime) -> PkiReport {
     let mut report = PkiReport::default();
     let ca_file = dir.join("ca").join(CA_FILE);

@@ -78,7 +78,6 @@ pub fn operator_network(text: &str) -> Result<(), String> {
 }
 
 /// Returns the folder for a kind of certificate.
-#[must_use]
 pub fn folder_of(kind: LeafKind) -> &'static str {
     match kind {
         LeafKind::Server => "servers",

@@ -38,7 +38,6 @@ pub const TASKS: &str = "jobs run as processes of this machine. They get their o
 
 impl ProcessRuntime {
     /// Returns the engine of this machine.
-    #[must_use]
     pub fn new(environment: &Environment) -> Self {
         Self {
             root: environment.state_root.join(".processes"),
@@ -54,7 +53,6 @@ impl ProcessRuntime {
     }
 
     /// Returns whether this operating system is supported.
-    #[must_use]
     pub fn is_supported() -> bool {
         cfg!(target_os = "linux")
     }
@@ -95,7 +93,6 @@ fn needs_containers(spec: &ClusterSpec) -> Option<String> {
 }
 
 /// Returns whether a fault needs agents with their own networks, disks or limits.
-#[must_use]
 pub fn needs_namespaces(capability: Capability) -> bool {
     matches!(
         capability,

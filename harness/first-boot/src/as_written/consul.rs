@@ -110,13 +110,11 @@ impl ConfigurationBoot {
         })
     }
 
-    #[must_use]
     pub fn runs_consul(&self) -> bool {
         matches!(self.consul, Consul::Runs(_))
     }
 
     /// Returns what this boot needs of what the user has asked for.
-    #[must_use]
     pub fn cluster(
         &self,
         spec: &ClusterSpec,

@@ -58,7 +58,6 @@ const LINE_MAX: usize = 300;
 
 impl ConfigurationBoot {
     /// Returns why the agents did not come up.
-    #[must_use]
     pub fn judge(&self, start: &FailedStart) -> RunFinding {
         let (finding, doubt) = match &start.symptom {
             BootSymptom::NomadEnded { agent, log } => self.cause_of_end(agent, log, start),

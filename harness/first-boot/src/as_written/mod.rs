@@ -247,7 +247,6 @@ impl ConfigurationBoot {
     }
 
     /// Returns whether the cluster has asked for the agents' files.
-    #[must_use]
     pub fn has_started(&self) -> bool {
         self.started.get().is_some()
     }

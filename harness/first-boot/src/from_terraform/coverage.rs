@@ -65,7 +65,6 @@ impl ConfigurationCoverage {
     }
 
     /// Adds what the agents' program leaves open.
-    #[must_use]
     pub fn with_engine(mut self, record: &ClusterRecord) -> Self {
         let gap = match &record.spec.adoption {
             _ if record.engine.simulated => "real Nomad",
@@ -78,7 +77,6 @@ impl ConfigurationCoverage {
     }
 
     /// Returns why the cluster is not called ready, as the end of the sentence "it has started, but ...".
-    #[must_use]
     pub fn why_not_ready(&self) -> Option<String> {
         if self.problem.is_some() {
             return Some("may not come up on AWS".to_owned());

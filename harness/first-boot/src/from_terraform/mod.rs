@@ -78,7 +78,6 @@ pub enum FromError {
 
 impl FromError {
     /// Returns a command that helps.
-    #[must_use]
     pub fn hint(&self) -> Option<String> {
         match self {
             Self::Refused { dir, .. } | Self::NoCluster { dir, .. } => {
@@ -148,14 +147,11 @@ impl<'a> ClusterDraft<'a> {
     }
 
     /// Returns the version of Nomad that the configuration installs, if its text shows that.
-    #[doc(hidden)]
-    #[must_use]
     pub fn nomad_version(&self) -> Option<semver::Version> {
         lint::nomad_version(&self.configuration, &self.aws).map(|(version, _)| version)
     }
 
     /// Returns the empty results for [`read_agent_files`]. `image` is the user's image for user data.
-    #[must_use]
     pub fn results(&self, image: Option<String>) -> BootResults {
         let mut results = BootResults::new(image);
         for machine in self.aws.machines.iter().filter(|_| results.image.is_none()) {

@@ -97,7 +97,6 @@ pub enum CredentialsError {
 
 impl CredentialsError {
     /// Returns the command that fixes it.
-    #[must_use]
     pub fn hint(&self) -> Option<String> {
         Some(match self {
             Self::None { .. } | Self::Half { .. } => {

@@ -73,18 +73,12 @@ pub struct Ec2Instance {
 
 impl AwsClient {
     /// Returns these instances. If one does not exist, AWS returns an error.
-    ///
-    /// # Errors
-    /// [`AwsError`].
     pub async fn instances(&self, ids: &[String]) -> Result<Vec<Ec2Instance>, AwsError> {
         let wanted = numbered("InstanceId", ids.iter().map(String::as_str));
         self.describe(wanted).await
     }
 
     /// Returns the instances with a tag, in any state.
-    ///
-    /// # Errors
-    /// [`AwsError`].
     pub async fn instances_with_tag(
         &self,
         key: &str,
@@ -207,33 +201,21 @@ impl AwsClient {
     }
 
     /// Stops a machine. Its disk is kept.
-    ///
-    /// # Errors
-    /// [`AwsError`].
     pub async fn stop_instance(&self, id: &str) -> Result<(), AwsError> {
         self.change_state("StopInstances", id).await
     }
 
     /// Starts a stopped machine.
-    ///
-    /// # Errors
-    /// [`AwsError`].
     pub async fn start_instance(&self, id: &str) -> Result<(), AwsError> {
         self.change_state("StartInstances", id).await
     }
 
     /// Reboots a machine. It keeps its addresses.
-    ///
-    /// # Errors
-    /// [`AwsError`].
     pub async fn reboot_instance(&self, id: &str) -> Result<(), AwsError> {
         self.change_state("RebootInstances", id).await
     }
 
     /// Terminates a machine, which deletes it.
-    ///
-    /// # Errors
-    /// [`AwsError`].
     pub async fn terminate_instance(&self, id: &str) -> Result<(), AwsError> {
         self.change_state("TerminateInstances", id).await
     }

@@ -88,7 +88,6 @@ impl AwsError {
     }
 
     /// Returns whether the same call may succeed a moment later.
-    #[must_use]
     pub fn is_passing(&self) -> bool {
         match self {
             Self::Unreachable { .. } => true,
@@ -103,7 +102,6 @@ impl AwsError {
     }
 
     /// Returns AWS's error code, if AWS replied.
-    #[must_use]
     pub fn code(&self) -> Option<&str> {
         match self {
             Self::Refused { code, .. } => Some(code),
@@ -112,21 +110,18 @@ impl AwsError {
     }
 
     /// Returns whether the credentials have expired. EC2 also returns `RequestExpired` for them.
-    #[must_use]
     pub fn is_of_ended_credentials(&self) -> bool {
         let codes = ["ExpiredToken", "ExpiredTokenException", "RequestExpired"];
         self.code().is_some_and(|code| codes.contains(&code))
     }
 
     /// Returns whether the instance does not exist, or is not in this account and region.
-    #[must_use]
     pub fn is_no_such_instance(&self) -> bool {
         self.code()
             .is_some_and(|code| code.starts_with("InvalidInstanceID"))
     }
 
     /// Returns a hint for the user.
-    #[must_use]
     pub fn hint(&self) -> Option<String> {
         let (service, action, region, code) = match self {
             Self::Refused {

@@ -47,7 +47,6 @@ pub enum Service {
 
 impl Service {
     /// Returns its name in addresses and signatures.
-    #[must_use]
     pub fn word(self) -> &'static str {
         match self {
             Self::Ec2 => "ec2",
@@ -117,9 +116,6 @@ impl std::fmt::Debug for AwsClient {
 
 impl AwsClient {
     /// Creates a client. It does not connect yet.
-    ///
-    /// # Errors
-    /// [`AwsError::Client`].
     pub fn new(
         environment: &AwsEnvironment,
         region: &str,
@@ -140,13 +136,11 @@ impl AwsClient {
     }
 
     /// Returns the region of this client.
-    #[must_use]
     pub fn region(&self) -> &str {
         &self.region
     }
 
     /// Returns the address of a service.
-    #[must_use]
     pub fn endpoint(&self, service: Service) -> String {
         self.endpoint_of(service.word())
     }

@@ -24,7 +24,6 @@ pub struct SsmInvocation {
 
 impl SsmInvocation {
     /// Returns whether it has ended, successfully or not.
-    #[must_use]
     pub fn is_over(&self) -> bool {
         !["Pending", "InProgress", "Delayed", "Cancelling"].contains(&self.status.as_str())
     }
@@ -32,9 +31,6 @@ impl SsmInvocation {
 
 impl AwsClient {
     /// Returns which of these machines Systems Manager can reach now.
-    ///
-    /// # Errors
-    /// [`AwsError`].
     pub async fn reached_by_ssm(&self, ids: &[String]) -> Result<BTreeSet<String>, AwsError> {
         /// The limit of AWS for the values of a filter.
         const IDS_MAX: usize = 100;
@@ -66,9 +62,6 @@ impl AwsClient {
     }
 
     /// Runs a shell script as root on a machine. Returns the ID of the command.
-    ///
-    /// # Errors
-    /// [`AwsError`].
     pub async fn send_command(
         &self,
         id: &str,
@@ -113,9 +106,6 @@ impl AwsClient {
     }
 
     /// Returns the state of a command; `None` if Systems Manager does not know it yet.
-    ///
-    /// # Errors
-    /// [`AwsError`].
     pub async fn command(
         &self,
         command: &str,

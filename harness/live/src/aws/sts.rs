@@ -15,9 +15,6 @@ pub struct Caller {
 
 impl AwsClient {
     /// Returns the identity to which the credentials belong. This needs no permission.
-    ///
-    /// # Errors
-    /// [`AwsError`].
     pub async fn caller(&self) -> Result<Caller, AwsError> {
         let service = (Service::Sts, "sts");
         let xml = self.query(service, "2011-06-15", ACTION, &[]).await?;

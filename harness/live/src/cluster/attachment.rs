@@ -84,7 +84,6 @@ pub enum AttachmentError {
 
 impl AttachmentError {
     /// Returns the command that fixes it.
-    #[must_use]
     pub fn hint(&self) -> Option<String> {
         Some(match self {
             Self::NotJson { .. } => "terraform output -json > cluster.json".to_owned(),
@@ -182,7 +181,6 @@ impl AwsClusterDescription {
     }
 
     /// Returns the agent with this name.
-    #[must_use]
     pub fn agent(&self, name: &AgentName) -> Option<&AttachedAgent> {
         self.agents.iter().find(|agent| agent.name == *name)
     }

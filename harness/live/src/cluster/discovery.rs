@@ -47,7 +47,6 @@ pub struct Refused {
 
 impl Refused {
     /// Returns a hint for the user.
-    #[must_use]
     pub fn hint(&self) -> String {
         "terraform plan    # shows whether the outputs are up to date; only machines of the state, with \
             the cluster's tag, are ever changed"
@@ -162,7 +161,6 @@ pub(crate) fn mismatch(
 
 impl MachineDiscovery {
     /// Returns the reasons why machines must not be changed.
-    #[must_use]
     pub fn refusals(&self) -> Vec<String> {
         self.seen
             .iter()
@@ -171,22 +169,18 @@ impl MachineDiscovery {
     }
 
     /// Returns why the machine of an agent must not be changed, if there is a reason.
-    #[doc(hidden)]
-    #[must_use]
     pub fn refusal(&self, agent: &AgentName) -> Option<String> {
         let seen = self.seen.iter().find(|seen| seen.agent.name == *agent)?;
         Some(format!("`{agent}`: {}", seen.refusal.as_ref()?))
     }
 
     /// Returns the machine of an agent, if it may be changed.
-    #[must_use]
     pub fn instance(&self, agent: &AgentName) -> Option<&Ec2Instance> {
         let seen = self.seen.iter().find(|seen| seen.agent.name == *agent)?;
         seen.instance.as_ref().filter(|_| seen.refusal.is_none())
     }
 
     /// Returns why Systems Manager cannot be used here; `None` if it can reach all machines.
-    #[must_use]
     pub fn without_ssm(&self) -> Option<String> {
         match &self.reached {
             Err(why) => Some(format!(
@@ -206,7 +200,6 @@ impl MachineDiscovery {
     }
 
     /// Returns a text for users.
-    #[must_use]
     pub fn text(&self, attachment: &AwsClusterDescription) -> String {
         self.text_with(
             attachment,
@@ -250,7 +243,6 @@ impl MachineDiscovery {
     }
 
     /// Returns the rows of a table.
-    #[must_use]
     pub fn rows(&self) -> Vec<Row> {
         self.seen.iter().map(row).collect()
     }

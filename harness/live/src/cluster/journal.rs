@@ -36,7 +36,6 @@ pub enum MachineChange {
 
 impl MachineChange {
     /// Returns it as a verb for messages.
-    #[must_use]
     pub fn verb(&self) -> &'static str {
         match self {
             Self::Stop => "stop",
@@ -50,7 +49,6 @@ impl MachineChange {
     }
 
     /// Returns how it is undone; `None` if it cannot be undone.
-    #[must_use]
     pub fn undoing(&self) -> Option<&'static str> {
         Some(match self {
             Self::Stop => "start the machine",
@@ -93,7 +91,6 @@ pub struct MachineJournal(journal::JournalFile<MachineJournalEntry>);
 impl MachineJournal {
     /// Returns the path of a cluster's journal in the folder for the state. It contains the account,
     /// because two accounts may have clusters with the same name.
-    #[must_use]
     pub fn place(state_root: &Path, account: &str, region: &str, cluster: &str) -> PathBuf {
         let name = format!("{account}.{region}.{cluster}").replace(
             |c: char| !c.is_ascii_alphanumeric() && !matches!(c, '-' | '.'),
@@ -103,21 +100,16 @@ impl MachineJournal {
     }
 
     /// Opens the journal, and creates it if necessary.
-    ///
-    /// # Errors
-    /// [`JournalError`].
     pub fn open(path: &Path) -> Result<Self, JournalError> {
         journal::JournalFile::open(path).map(Self)
     }
 
     /// Returns the path of the file.
-    #[must_use]
     pub fn path(&self) -> &Path {
         self.0.path()
     }
 
     /// Returns the changes that are not undone yet, newest first.
-    #[must_use]
     pub fn unhealed(&self) -> Vec<MachineJournalEntry> {
         self.0.unhealed()
     }

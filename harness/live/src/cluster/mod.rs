@@ -72,7 +72,6 @@ pub enum ApiConnectError {
 
 impl ApiConnectError {
     /// Returns the command that fixes it.
-    #[must_use]
     pub fn hint(&self) -> Option<String> {
         Some(match self {
             Self::File { what: "token", .. } => {
@@ -96,7 +95,6 @@ const NEED_SSM: [Capability; 4] = [
 ];
 
 /// Returns the capabilities of a live cluster, with or without Systems Manager.
-#[must_use]
 pub fn capabilities(with_ssm: bool) -> BTreeSet<Capability> {
     let scripts = NEED_SSM.into_iter().filter(|_| with_ssm);
     scripts.chain([Capability::StopStart]).collect()
@@ -146,7 +144,6 @@ impl LiveCluster {
     }
 
     /// Returns the machines.
-    #[must_use]
     pub fn machines(&self) -> &LiveMachines {
         &self.machines
     }

@@ -13,7 +13,6 @@ pub(super) fn is_of_security(key: &str) -> bool {
 }
 
 /// Returns the only role that reads a key.
-#[must_use]
 pub fn role_of(key: &str) -> Option<Role> {
     match key.split_once('.')?.0 {
         "client" | "plugin" => Some(Role::Client),
@@ -23,7 +22,6 @@ pub fn role_of(key: &str) -> Option<Role> {
 }
 
 /// Returns why no version takes a key. `is_at_start` stands for `--set`.
-#[must_use]
 pub fn wrong_key(key: &str, is_at_start: bool) -> Option<ConfigError> {
     match check_setting(key, &VERSION_MIN).err()? {
         ConfigError::NotInVersion { .. } => None,
@@ -36,7 +34,6 @@ pub fn wrong_key(key: &str, is_at_start: bool) -> Option<ConfigError> {
 }
 
 /// Returns what Nomad expects instead of a value.
-#[must_use]
 pub fn wrong_value(key: &str, value: &str) -> Option<String> {
     let parsed = hcl::parse(&format!("value = {}\n", expression(value))).ok()?;
     values::wrong_type(key, parsed.get("value")?)

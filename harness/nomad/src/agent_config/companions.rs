@@ -9,7 +9,6 @@ pub const FILE: &str = "/etc/nomad.d/with-companions.hcl";
 pub const AUTHORITY_FILE: &str = "/etc/nomad.d/tls/companions-ca.pem";
 
 /// Returns the text of the file. It leaves out what the user has set with `--set`.
-#[must_use]
 pub fn text(spec: &ClusterSpec, consul_token: Option<&str>, vault_address: Option<&str>) -> String {
     let mut tree = Tree::default();
     for (key, value) in settings(consul_token, vault_address) {

@@ -97,7 +97,6 @@ impl AdoptedAgent<'_> {
     }
 
     /// Replaces the addresses that the machines had while their user data ran with those of their containers.
-    #[must_use]
     pub fn with_addresses(&self, text: &str) -> String {
         let (spec, plan, agent) = (self.spec, self.plan, self.agent);
         replace_addresses(text, AgentInCluster { spec, plan, agent })

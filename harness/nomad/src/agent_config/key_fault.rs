@@ -72,7 +72,6 @@ pub enum KeyFaultKind {
 
 /// Returns the problem with a key of an agent's configuration, e.g. `server.encrypt`, for this version;
 /// for all versions if `version` is `None`. The labels of blocks are parts of the path.
-#[must_use]
 pub fn fault(path: &str, version: Option<&Version>) -> Option<KeyFault> {
     let lowercase = path.to_lowercase();
     let parts: Vec<&str> = lowercase.split('.').collect();
@@ -115,8 +114,6 @@ pub fn fault(path: &str, version: Option<&Version>) -> Option<KeyFault> {
 
 /// Returns a note if the tables lack a key, but are not complete for this version. A key that looks like a misspelled or
 /// misplaced one is a [`fault`] instead.
-#[doc(hidden)]
-#[must_use]
 pub fn doubt(path: &str, version: &Version) -> Option<String> {
     let is_complete = version.cmp_precedence(&COMPLETE_UNTIL).is_le();
     // A version that is not known at all has one note for all its keys.

@@ -18,13 +18,11 @@
 //!   clients use different ports for their tasks.
 
 mod adopted;
-#[doc(hidden)]
 pub mod changes;
 pub mod companions;
 mod forced;
 mod hcl;
 mod key_fault;
-#[doc(hidden)]
 pub mod originals;
 mod reported;
 mod unusable;
@@ -37,14 +35,11 @@ use semver::Version;
 use crate::spec::{AgentName, AgentPlan, ClusterSpec, RPC_PORT, Role, SERF_PORT};
 use adopted::AgentInCluster;
 pub use adopted::substitutions;
-#[doc(hidden)]
 pub use forced::AdoptedAgent;
 use hcl::{Tree, expression, list, quote};
-#[doc(hidden)]
 pub use key_fault::doubt;
 pub use key_fault::{KeyFault, KeyFaultKind, fault};
 pub use reported::{ReportedConfig, parse_agent_self};
-#[doc(hidden)]
 pub use reported::{format_duration, is_reported, remove_reported};
 pub(crate) use unusable::{FEWER_CORES, SMALLER_CLIENTS, plain, volume_folder, why_left_out};
 
@@ -68,18 +63,13 @@ pub const CLIENT_COMPUTE_MHZ: u32 = 4000;
 pub const CLIENT_MEMORY_MB: u32 = 4096;
 /// From this version on, the driver `docker` refuses [`DOCKER_MODES`] unless the client has `allowed_modes` or
 /// `allow_privileged`.
-#[doc(hidden)]
 pub const MODES_RESTRICTED: Version = Version::new(2, 0, 4);
-#[doc(hidden)]
 pub const DOCKER_MODES: [&str; 4] = ["ipc_mode", "pid_mode", "userns_mode", "uts_mode"];
 /// From this version on, the templates of a task without a Consul identity can read Consul only if the client has
 /// [`CLIENT_CONSUL_TOKEN`].
-#[doc(hidden)]
 pub const TEMPLATES_RESTRICTED: Version = Version::new(2, 0, 4);
-#[doc(hidden)]
 pub const CLIENT_CONSUL_TOKEN: &str = "client.template.use_client_consul_token";
 /// Clients would wait for services that are not here.
-#[doc(hidden)]
 pub const DENIED_FINGERPRINTS: &str = "env_aws,env_azure,env_digitalocean,env_gce,consul,vault";
 /// Disk of one client in MiB.
 pub(crate) const CLIENT_DISK_MB: u32 = 20_480;
@@ -253,7 +243,6 @@ pub fn render(
 }
 
 /// Like [`render`], with the changes of a scenario. Unlike `--set`, these may turn off ACLs and TLS.
-#[doc(hidden)]
 pub fn render_changed(
     spec: &ClusterSpec,
     plan: &[AgentPlan],
@@ -336,7 +325,6 @@ pub(crate) fn is_name(key: &str) -> bool {
 }
 
 /// Returns the folders that must exist before an agent's first start: those for its host volumes.
-#[must_use]
 pub fn volume_folders(spec: &ClusterSpec, agent: &AgentPlan) -> Vec<String> {
     let agents = spec.adoption.iter().flat_map(|adoption| &adoption.agents);
     let mut folders: Vec<String> = agents
@@ -354,7 +342,6 @@ pub fn volume_folders(spec: &ClusterSpec, agent: &AgentPlan) -> Vec<String> {
 
 /// Returns a line of HCL that clients of this version need in a configuration file that is not created
 /// here.
-#[must_use]
 pub fn alloc_mounts_line(version: &Version) -> String {
     let key = Key::find("client.alloc_mounts_dir").expect("the key is in the table");
     if key.is_supported_by(version) {

@@ -25,7 +25,6 @@ const MADE_UP: &[&str] = &[
 ];
 
 /// Returns a finding for each original value of a setting that reports contain. `products` run beside the agents.
-#[must_use]
 pub fn findings(agents: &[Adopted], products: &[Product]) -> Vec<RunFinding> {
     let mut changed: BTreeMap<_, (Option<Value>, Vec<&str>)> = BTreeMap::new();
     for agent in agents {
@@ -73,7 +72,6 @@ pub fn findings(agents: &[Adopted], products: &[Product]) -> Vec<RunFinding> {
 }
 
 /// Returns the finding about the version of Nomad that the user's machines should have.
-#[must_use]
 pub fn version(version: Option<&Version>) -> RunFinding {
     let text = match version {
         Some(version) => format!("your machines should have Nomad {version}"),
@@ -90,7 +88,6 @@ pub fn version(version: Option<&Version>) -> RunFinding {
 }
 
 /// Returns the finding about the agents that lack the user's settings, if there are any.
-#[must_use]
 pub fn made_up(agents: &[String]) -> Option<RunFinding> {
     if agents.is_empty() {
         return None;

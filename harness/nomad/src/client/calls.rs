@@ -21,7 +21,6 @@ use super::types::{
 pub const SERVER_HOLD: Duration = Duration::from_secs(5);
 
 /// Percent-encodes a part of a path. Names of jobs may contain slashes.
-#[must_use]
 pub fn segment(text: &str) -> String {
     rehearse_hcl::percent_encode(text, &[])
 }
@@ -49,58 +48,37 @@ impl Api {
 
     /// Returns the leader's RPC address, e.g. `10.0.0.2:4647`; `None` if a stale reply contains no
     /// leader. Without `stale`, a missing leader is an error after [`SERVER_HOLD`].
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn leader(&self) -> Result<Option<String>, ApiError> {
         let leader: Option<String> = self.read("status/leader").await?;
         Ok(leader.filter(|address| !address.is_empty()))
     }
 
     /// Returns the Raft peers' RPC addresses.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn peers(&self) -> Result<Vec<String>, ApiError> {
         self.list("status/peers").await
     }
 
     /// Returns the servers in the gossip pool, as this agent sees them.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn members(&self) -> Result<Members, ApiError> {
         self.read("agent/members").await
     }
 
     /// Returns what the agent reports about itself.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn agent_self(&self) -> Result<AgentSelf, ApiError> {
         self.read("agent/self").await
     }
 
     /// Returns the complete reply, because the format of the configuration depends on the version.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn agent_self_whole(&self) -> Result<serde_json::Value, ApiError> {
         self.read("agent/self").await
     }
 
     /// Returns the Raft peers. Requires a management token.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn raft_configuration(&self) -> Result<RaftConfiguration, ApiError> {
         self.read("operator/raft/configuration").await
     }
 
     /// Returns autopilot's report. An unhealthy cluster (HTTP 429) is not an error.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn autopilot_health(&self) -> Result<AutopilotHealth, ApiError> {
         Ok(self.get_or("operator/autopilot/health", 429).await?.value)
     }
@@ -116,25 +94,16 @@ impl Api {
     }
 
     /// Returns the token of this client.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn token_self(&self) -> Result<AclToken, ApiError> {
         self.read("acl/token/self").await
     }
 
     /// Returns the nodes (clients).
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn nodes(&self) -> Result<Vec<NodeStub>, ApiError> {
         self.list("nodes").await
     }
 
     /// Returns one node by its complete ID.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn node(&self, id: &str) -> Result<Node, ApiError> {
         self.read(&format!("node/{}", segment(id))).await
     }
@@ -158,7 +127,6 @@ impl Api {
 
     /// Sends a registration. With an index, Nomad refuses it unless that is still the job's `JobModifyIndex`; 0 stands
     /// for a job that does not exist.
-    #[doc(hidden)]
     pub async fn register_at(
         &self,
         mut body: Value,
@@ -175,9 +143,6 @@ impl Api {
     }
 
     /// Returns what would happen if the job was registered. Nothing is stored.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn plan(&self, job: &Value) -> Result<JobPlan, ApiError> {
         let id = job.get("ID").and_then(Value::as_str).unwrap_or_default();
         let body = json!({ "Job": job, "Diff": true });
@@ -202,27 +167,18 @@ impl Api {
     }
 
     /// Returns the stored versions of a job (by default the newest 6), newest first.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn job_versions(&self, id: &str) -> Result<Vec<Job>, ApiError> {
         let reply: JobVersions = self.read(&format!("job/{}/versions", segment(id))).await?;
         Ok(reply.versions)
     }
 
     /// Returns a job's allocations, including stopped ones that still exist.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn job_allocations(&self, id: &str) -> Result<Vec<AllocStub>, ApiError> {
         self.list(&format!("job/{}/allocations", segment(id))).await
     }
 
     /// Like [`Api::job_allocations`], but waits until something has changed since `index`, at most for
     /// `wait`. The reply contains the index for the next call.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn job_allocations_since(
         &self,
         id: &str,
@@ -236,9 +192,6 @@ impl Api {
     }
 
     /// Returns the IDs of the jobs that begin with this prefix.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn jobs_with_prefix(&self, prefix: &str) -> Result<Vec<String>, ApiError> {
         let query = Query::default().param("prefix", prefix);
         let jobs = self.get::<Option<Vec<Job>>>("jobs", &query).await?.value;
@@ -250,57 +203,36 @@ impl Api {
     }
 
     /// Returns a job's evaluations.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn job_evaluations(&self, id: &str) -> Result<Vec<Evaluation>, ApiError> {
         self.list(&format!("job/{}/evaluations", segment(id))).await
     }
 
     /// Returns all deployments.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn deployments(&self) -> Result<Vec<Deployment>, ApiError> {
         self.list("deployments").await
     }
 
     /// Returns a job's deployments.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn job_deployments(&self, id: &str) -> Result<Vec<Deployment>, ApiError> {
         self.list(&format!("job/{}/deployments", segment(id))).await
     }
 
     /// Returns a job's newest deployment; `None` if there is none.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn latest_deployment(&self, id: &str) -> Result<Option<Deployment>, ApiError> {
         self.read(&format!("job/{}/deployment", segment(id))).await
     }
 
     /// Returns an evaluation.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn evaluation(&self, id: &str) -> Result<Evaluation, ApiError> {
         self.read(&format!("evaluation/{}", segment(id))).await
     }
 
     /// Returns a deployment.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn deployment(&self, id: &str) -> Result<Deployment, ApiError> {
         self.read(&format!("deployment/{}", segment(id))).await
     }
 
     /// Promotes all canaries of a deployment.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn promote_deployment(&self, id: &str) -> Result<DeploymentUpdate, ApiError> {
         let body = json!({ "DeploymentID": id, "All": true });
         self.write(&format!("deployment/promote/{}", segment(id)), &body)
@@ -308,9 +240,6 @@ impl Api {
     }
 
     /// Marks a deployment as failed.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn fail_deployment(&self, id: &str) -> Result<DeploymentUpdate, ApiError> {
         self.write(&format!("deployment/fail/{}", segment(id)), &json!({}))
             .await
@@ -318,9 +247,6 @@ impl Api {
 
     /// Stops a job. With `purge`, it is also deleted, which can crash the leader of some versions:
     /// use [`Api::purge_job`]. Stopping a job that does not exist is not an error.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn stop_job(&self, id: &str, purge: bool) -> Result<JobRegistered, ApiError> {
         let query = Query::default().param("purge", purge.to_string());
         Ok(self
@@ -330,9 +256,6 @@ impl Api {
     }
 
     /// Changes the count of one group.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn scale(
         &self,
         id: &str,
@@ -385,17 +308,11 @@ impl Api {
     }
 
     /// Returns an allocation with all its fields.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn allocation(&self, id: &str) -> Result<Allocation, ApiError> {
         self.read(&format!("allocation/{}", segment(id))).await
     }
 
     /// Sets whether a node accepts new work.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn set_eligibility(
         &self,
         node_id: &str,
@@ -408,9 +325,6 @@ impl Api {
     }
 
     /// Drains a node; `None` ends the drain. `mark_eligible` is only used when a drain ends.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn drain(
         &self,
         node_id: &str,

@@ -33,7 +33,6 @@ const UNHEALTHY: &str = "Alloc Unhealthy";
 const REASONS_MAX: usize = 3;
 
 /// An evaluation with its times, which [`Evaluation`] lacks.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct TimedEvaluation {
@@ -64,7 +63,6 @@ impl TimedEvaluation {
 }
 
 /// What Nomad says about an allocation that does not work, or about one that is missing.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq)]
 pub enum AllocationFailureReason {
     Event {
@@ -150,7 +148,6 @@ impl fmt::Display for AllocationFailureReason {
 impl Api {
     /// Returns why allocations of a job do not work or are missing. For a periodic or parameterized job, that is about
     /// the jobs that it has launched.
-    #[doc(hidden)]
     pub async fn reasons(&self, job: &str) -> Result<Vec<AllocationFailureReason>, ApiError> {
         let whole = self.job_whole(job).await?;
         let is_parent = whole["ParentID"].as_str().is_none_or(str::is_empty)
@@ -182,8 +179,6 @@ impl Api {
 }
 
 /// Returns the reasons that these allocations and evaluations give, each the newest first.
-#[doc(hidden)]
-#[must_use]
 pub fn explain(
     allocations: &[&AllocStub],
     evaluations: &[&TimedEvaluation],
@@ -320,15 +315,12 @@ fn of_scheduler(
 }
 
 /// Returns why an allocation failed, is unhealthy, or has a task that cannot start; `None` if it has no problem.
-#[must_use]
 pub fn of(alloc: &AllocStub) -> Option<String> {
     let (_, event) = telling_event(alloc)?;
     Some(event.display_message.trim().to_owned())
 }
 
 /// Returns what the events of one task say about why it does not run; `None` if there is none since its last start.
-#[doc(hidden)]
-#[must_use]
 pub fn of_task(events: &[TaskEvent]) -> Option<String> {
     let last_start = events
         .iter()
@@ -403,7 +395,6 @@ fn newest_event(
 }
 
 /// Returns a line for each cause, with the allocations that have it.
-#[must_use]
 pub fn lines<'a>(allocations: impl Iterator<Item = &'a AllocStub>) -> Vec<String> {
     let mut causes: BTreeMap<String, Vec<&str>> = BTreeMap::new();
     for alloc in allocations {
@@ -418,8 +409,6 @@ pub fn lines<'a>(allocations: impl Iterator<Item = &'a AllocStub>) -> Vec<String
 }
 
 /// Returns why no node can run a task group. `why` is its entry in `failed_tg_allocs` of an evaluation.
-#[doc(hidden)]
-#[must_use]
 pub fn of_placement(why: &serde_json::Value) -> String {
     let mut parts = vec![format!("{} nodes evaluated", why["NodesEvaluated"])];
     for (key, label) in [

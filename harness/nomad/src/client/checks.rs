@@ -56,7 +56,6 @@ impl Api {
     }
 
     /// Returns the last result of each check of an allocation. Nomad has this call since 1.4.
-    #[doc(hidden)]
     pub async fn check_results(&self, alloc: &str) -> Result<Vec<CheckResult>, ApiError> {
         let path = format!("client/allocation/{}/checks", segment(alloc));
         let all: BTreeMap<String, CheckResult> = self.list(&path).await?;

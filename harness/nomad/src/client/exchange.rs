@@ -21,13 +21,11 @@ pub struct Exchange {
 
 impl Exchange {
     /// Creates a request for `/v1/PATH` (`path` has no `/v1/`).
-    #[must_use]
     pub fn new(method: &'static str, path: &str) -> Self {
         Self::at_root(method, &format!("/v1/{path}"))
     }
 
     /// Creates a request for a path that does not begin with `/v1`.
-    #[must_use]
     pub fn at_root(method: &'static str, path: &str) -> Self {
         Self {
             method,
@@ -38,28 +36,24 @@ impl Exchange {
     }
 
     /// Adds a JSON body.
-    #[must_use]
     pub fn json(self, body: &Value) -> Self {
         let text = body.to_string();
         self.header("Content-Type", "application/json").raw(text)
     }
 
     /// Adds a body without changes.
-    #[must_use]
     pub fn raw(mut self, body: impl Into<Vec<u8>>) -> Self {
         self.body = Some(body.into());
         self
     }
 
     /// Adds a header.
-    #[must_use]
     pub fn header(mut self, name: &str, value: &str) -> Self {
         self.headers.push((name.to_owned(), value.to_owned()));
         self
     }
 
     /// Identifies the call in errors.
-    #[must_use]
     pub(super) fn call(&self, addr: &str) -> Call {
         Call {
             method: self.method,
@@ -84,13 +78,11 @@ pub struct Answer {
 
 impl Answer {
     /// Returns a header. `name` must be in lower case.
-    #[must_use]
     pub fn header(&self, name: &str) -> Option<&str> {
         self.headers.get(name).map(String::as_str)
     }
 
     /// Returns the body as text.
-    #[must_use]
     pub fn text(&self) -> String {
         String::from_utf8_lossy(&self.body).into_owned()
     }

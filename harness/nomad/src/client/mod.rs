@@ -20,14 +20,11 @@ mod trust;
 pub mod types;
 
 pub use api::{Api, ApiConfig, ApiError, Call, SharedAddress};
-#[doc(hidden)]
 pub use api::{DEFAULT_NAMESPACE, LiveAgent};
 pub use calls::{SERVER_HOLD, segment};
-#[doc(hidden)]
 pub use checks::CheckResult;
 pub use exchange::{Answer, Exchange};
 pub use outputs::{AllocFile, Stream};
 pub use query::{Query, Reply};
-#[doc(hidden)]
 pub use read_only::ReadOnlyApi;
 pub use types::Token;

@@ -10,9 +10,6 @@ use super::types::{AclToken, AllocStub, GossipKeys};
 
 impl Api {
     /// Makes another server the leader, by its Raft ID. Available from 1.7 on.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn transfer_leadership(&self, peer: &str) -> Result<(), ApiError> {
         let query = Query::default().param("id", peer);
         let path = "operator/raft/transfer-leadership";
@@ -20,9 +17,6 @@ impl Api {
     }
 
     /// Returns a snapshot of the servers' state: a gzipped tar archive. Requires a management token.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn snapshot(&self) -> Result<Vec<u8>, ApiError> {
         let request = Exchange::new("GET", "operator/snapshot");
         Ok(check_status(self.exchange(&request).await?)?.body)
@@ -38,26 +32,17 @@ impl Api {
     }
 
     /// Restores a snapshot. Requires a management token.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn restore(&self, snapshot: &[u8]) -> Result<(), ApiError> {
         let request = Exchange::new("PUT", "operator/snapshot").raw(snapshot);
         check_status(self.exchange(&request).await?).map(drop)
     }
 
     /// Returns the keys for the servers' gossip, and how many servers have each.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn gossip_keys(&self) -> Result<GossipKeys, ApiError> {
         self.read("agent/keyring/list").await
     }
 
     /// Changes the gossip keys of all servers: `verb` is `install`, `use` or `remove`.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn change_gossip_keys(&self, verb: &str, key: &str) -> Result<GossipKeys, ApiError> {
         let path = format!("agent/keyring/{verb}");
         self.write(&path, &json!({ "Key": key })).await
@@ -65,7 +50,6 @@ impl Api {
 
     /// Proves that the leader has a majority: it commits a change of autopilot's configuration, on a condition that is
     /// never met.
-    #[doc(hidden)]
     pub async fn commit_nothing(&self) -> Result<(), ApiError> {
         const PATH: &str = "operator/autopilot/configuration";
         let current = self.get_value(PATH, &Query::default()).await?.value;
@@ -75,9 +59,6 @@ impl Api {
     }
 
     /// Creates a management token.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn make_management_token(
         &self,
         name: &str,
@@ -88,9 +69,6 @@ impl Api {
     }
 
     /// Deletes the token with this accessor ID.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn delete_token(&self, accessor: &str) -> Result<(), ApiError> {
         let path = format!("acl/token/{}", segment(accessor));
         let gone = self.delete::<Value>(&path, &Query::default()).await;
@@ -98,9 +76,6 @@ impl Api {
     }
 
     /// Sends a signal to all tasks of an allocation, e.g. `SIGKILL`.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn signal_allocation(&self, id: &str, signal: &str) -> Result<(), ApiError> {
         let path = format!("client/allocation/{}/signal", segment(id));
         let body = json!({ "Task": "", "Signal": signal });
@@ -108,9 +83,6 @@ impl Api {
     }
 
     /// Returns the allocations of all jobs in the default namespace.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn all_allocations(&self) -> Result<Vec<AllocStub>, ApiError> {
         self.list("allocations").await
     }

@@ -43,9 +43,6 @@ pub struct AllocFile {
 
 impl Api {
     /// Returns the files in a folder of an allocation, e.g. `alloc/data`.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn allocation_files(
         &self,
         alloc: &str,
@@ -61,9 +58,6 @@ impl Api {
     }
 
     /// Returns a file of an allocation.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn allocation_file(&self, alloc: &str, path: &str) -> Result<Vec<u8>, ApiError> {
         let (alloc, path) = (segment(alloc), segment(path));
         let request = Exchange::new("GET", &format!("client/fs/cat/{alloc}?path={path}"));
@@ -71,9 +65,6 @@ impl Api {
     }
 
     /// Returns the output of a task so far.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn task_output(
         &self,
         alloc: &str,
@@ -86,7 +77,6 @@ impl Api {
 
     /// Returns the last lines that a task has written, without empty ones: those of standard output, then those of
     /// standard error. `select` chooses among those of each. What cannot be read is left out.
-    #[doc(hidden)]
     pub async fn last_task_output(
         &self,
         alloc: &str,
@@ -110,7 +100,6 @@ impl Api {
     }
 
     /// Returns the last bytes that a task has written.
-    #[doc(hidden)]
     pub async fn end_of_task_output(
         &self,
         alloc: &str,
@@ -124,9 +113,6 @@ impl Api {
     }
 
     /// Reads the output of a task after the first `from` bytes, until it ends or `enough` returns true.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn follow_task_output(
         &self,
         alloc: &str,

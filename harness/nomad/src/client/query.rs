@@ -14,7 +14,6 @@ pub struct Query {
 
 impl Query {
     /// Lets any server answer from its own state.
-    #[must_use]
     pub fn stale(mut self) -> Self {
         self.stale = true;
         self
@@ -22,21 +21,18 @@ impl Query {
 
     /// Waits until the resource's index is greater than `index`, at most for `wait` (at most 300 s;
     /// Nomad adds up to a sixteenth). With index 0 there is no wait.
-    #[must_use]
     pub fn blocking(mut self, index: u64, wait: Duration) -> Self {
         self.blocking = Some((index, wait));
         self
     }
 
     /// Sets the timeout, including the time to connect.
-    #[must_use]
     pub fn timeout(mut self, after: Duration) -> Self {
         self.timeout = Some(after);
         self
     }
 
     /// Adds a parameter, e.g. `purge=true`.
-    #[must_use]
     pub fn param(mut self, key: impl Into<String>, value: impl Into<String>) -> Self {
         self.params.push((key.into(), value.into()));
         self

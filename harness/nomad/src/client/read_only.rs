@@ -25,8 +25,6 @@ pub struct ReadOnlyApi {
 }
 
 impl Api {
-    #[doc(hidden)]
-    #[must_use]
     pub fn read_only(&self) -> ReadOnlyApi {
         ReadOnlyApi {
             api: self.clone(),
@@ -42,7 +40,6 @@ impl ReadOnlyApi {
     pub const AT_ONCE: usize = 16;
 
     /// Makes it repeat a call up to twice after HTTP 429 or 5xx, for callers that do not poll.
-    #[must_use]
     pub fn with_retries(self) -> Self {
         Self {
             retry_pauses: RETRY_PAUSES,

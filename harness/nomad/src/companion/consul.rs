@@ -9,9 +9,6 @@ use crate::poll::PollOutcome;
 
 impl Companion {
     /// Sets a key of Consul.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn set_key(&self, key: &str, value: &str) -> Result<(), ApiError> {
         self.send(Exchange::new("PUT", &format!("kv/{}", encoded(key))).raw(value))
             .await
@@ -19,7 +16,6 @@ impl Companion {
     }
 
     /// Sets a key of Consul unless it exists. Returns whether it has this value then.
-    #[doc(hidden)]
     pub async fn fill_key(&self, key: &str, value: &str) -> Result<bool, ApiError> {
         let path = format!("kv/{}", encoded(key));
         self.send(Exchange::new("PUT", &format!("{path}?cas=0")).raw(value))

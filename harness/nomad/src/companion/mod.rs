@@ -11,7 +11,6 @@ use serde::Serialize;
 use serde_json::Value;
 
 pub use self::consul::consul_leader;
-#[doc(hidden)]
 pub use self::vault::{AUDIENCE, AUTH_PATH, ROLE};
 pub use self::vault::{SecretError, Store};
 use crate::client::{Api, ApiError, Exchange, Token, segment};
@@ -29,7 +28,6 @@ pub enum Product {
 
 impl Product {
     /// Returns the name of its command.
-    #[must_use]
     pub fn command(self) -> &'static str {
         match self {
             Self::Consul => "consul",
@@ -38,7 +36,6 @@ impl Product {
     }
 
     /// Returns the product of a name such as `consul.client-1`. Names of Nomad's agents never contain a full stop.
-    #[must_use]
     pub fn of(name: &str) -> Option<Self> {
         let (command, _) = name.split_once('.')?;
         [Self::Consul, Self::Vault]
@@ -47,7 +44,6 @@ impl Product {
     }
 
     /// Returns the name of its process on the machine of an agent, or on a machine of its own.
-    #[must_use]
     pub fn on(self, machine: Option<&AgentName>) -> AgentName {
         AgentName(format!(
             "{}.{}",
@@ -87,8 +83,6 @@ pub struct Companion {
 }
 
 impl Companion {
-    #[doc(hidden)]
-    #[must_use]
     pub fn new(
         product: Product,
         version: Version,
@@ -112,7 +106,6 @@ impl Companion {
     }
 
     /// Returns the address of its API on this machine, e.g. `https://127.0.0.1:PORT`.
-    #[must_use]
     pub fn api_addr(&self) -> String {
         self.api
             .place()
@@ -120,9 +113,6 @@ impl Companion {
     }
 
     /// Reads `/v1/PATH`. Status 404 counts as `null`.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn get(&self, path: &str) -> Result<Value, ApiError> {
         match self.send(Exchange::new("GET", path)).await {
             Err(error) if error.status() == Some(404) => Ok(Value::Null),
@@ -131,14 +121,10 @@ impl Companion {
     }
 
     /// Writes to `/v1/PATH`.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn put(&self, path: &str, body: &Value) -> Result<Value, ApiError> {
         self.send(Exchange::new("PUT", path).json(body)).await
     }
 
-    #[doc(hidden)]
     pub async fn delete(&self, path: &str) -> Result<(), ApiError> {
         self.send(Exchange::new("DELETE", path)).await.map(drop)
     }

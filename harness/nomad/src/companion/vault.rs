@@ -47,9 +47,6 @@ pub enum SecretError {
 impl Companion {
     /// Sets keys of a secret in Vault, and keeps its other keys. A missing store is created: in version 2 if the path
     /// is `STORE/data/NAME`.
-    ///
-    /// # Errors
-    /// [`SecretError`].
     pub async fn set_secret(
         &self,
         path: &str,
@@ -64,7 +61,6 @@ impl Companion {
     }
 
     /// Changes a secret, or creates it. `needed` is the version that a template expects.
-    #[doc(hidden)]
     pub async fn change_secret<T>(
         &self,
         path: &str,
@@ -120,13 +116,11 @@ impl Companion {
     }
 
     /// Lets every task log in with this role, unless the role exists.
-    #[doc(hidden)]
     pub async fn add_role(&self, name: &str) -> Result<(), ApiError> {
         self.accept_audiences(name, &[]).await
     }
 
     /// Lets tasks log in with a role if their identity has one of these audiences. A missing role is created.
-    #[doc(hidden)]
     pub async fn accept_audiences(&self, name: &str, audiences: &[&str]) -> Result<(), ApiError> {
         let _alone = WRITING.lock().await;
         let path = format!("auth/{AUTH_PATH}/role/{}", segment(name));

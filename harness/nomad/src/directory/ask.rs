@@ -11,7 +11,6 @@ use super::AgentDirectory;
 use crate::client::{Api, ApiError};
 
 /// The response to a read that may be stale.
-#[doc(hidden)]
 #[derive(Debug, PartialEq)]
 pub enum MaybeStale<T> {
     /// From the leader.
@@ -98,7 +97,6 @@ impl AgentDirectory {
     ///
     /// # Errors
     /// The same as for [`AgentDirectory::ask`].
-    #[doc(hidden)]
     pub async fn read_or_stale<T, F, Fut>(
         &self,
         within: Duration,

@@ -42,7 +42,6 @@ impl LeaderReport<'_> {
 impl AgentDirectory {
     /// Returns the leader if it responds, because a follower may not know a new token yet. The result is stale if no
     /// server reaches a leader. Fails if no server responds.
-    #[doc(hidden)]
     pub async fn choose_server(&self) -> Result<MaybeStale<&AgentWithApi>, ApiError> {
         let mut report = match self.report(&BTreeSet::new()).await? {
             MaybeStale::Consistent(report) => report,
@@ -69,7 +68,6 @@ impl AgentDirectory {
 
     /// Like [`AgentDirectory::choose_server`], but waits for an election if enough servers respond. During one outage, all
     /// clones of this directory wait only once.
-    #[doc(hidden)]
     pub async fn wait_for_server(&self) -> Result<MaybeStale<&AgentWithApi>, ApiError> {
         loop {
             let choice = self.choose_server().await?;
@@ -85,7 +83,6 @@ impl AgentDirectory {
 
     /// Returns a server for an address that is handed out: the first one that reaches a leader. Always taking the leader
     /// would break the address with every failover. Returns `None` only if the directory has no servers.
-    #[doc(hidden)]
     pub async fn first_working_server(&self) -> Option<&AgentWithApi> {
         let chosen = match self.wait_for_server().await {
             Ok(MaybeStale::Consistent(chosen)) => chosen,
@@ -103,7 +100,6 @@ impl AgentDirectory {
 
     /// Makes a call on the server of [`AgentDirectory::wait_for_server`], and again on the next one if the leader changes
     /// meanwhile. So the call may take long, as a stream does, but repeating it must be harmless.
-    #[doc(hidden)]
     pub async fn ask_leader<T, F, Fut>(&self, call: F) -> Result<T, ApiError>
     where
         F: Fn(Api) -> Fut,
@@ -141,7 +137,6 @@ impl AgentDirectory {
 
     /// Completes when a server reaches no leader any more, but another one does. An open request cannot show that: a
     /// paused server keeps its connections open, and a blocking query waits for minutes by design.
-    #[doc(hidden)]
     pub async fn wait_until_replaced(&self, server: &AgentWithApi) {
         loop {
             poll::rest(CHECK_INTERVAL).await;
@@ -155,7 +150,6 @@ impl AgentDirectory {
     }
 
     /// Waits until a client is connected to a server, which it needs to check a token. Returns whether it is.
-    #[doc(hidden)]
     pub async fn wait_for_client(&self, client: &AgentWithApi) -> bool {
         let within = self.slowness.allowed(CLIENT_CHECK_WITHIN);
         let api = client.api.stale().timeout(within);

@@ -26,7 +26,6 @@ use crate::spec::{AgentName, Role, other_address};
 use crate::target::{AgentInfo, Target};
 use crate::token_wait::TokenWait;
 
-#[doc(hidden)]
 pub use self::ask::MaybeStale;
 
 /// An agent with its API client.
@@ -60,7 +59,6 @@ const ENDED_WITH_CLIENT: &str = "ended with its client";
 
 impl AgentDirectory {
     /// Lists all agents of a target.
-    #[must_use]
     pub fn of(target: &dyn Target) -> Self {
         let entries = target.agents().iter().map(|info| AgentWithApi {
             info: info.clone(),
@@ -77,7 +75,6 @@ impl AgentDirectory {
     }
 
     /// Returns the processes of Consul and Vault.
-    #[must_use]
     pub fn companions(&self) -> &[Companion] {
         &self.companions
     }
@@ -96,7 +93,6 @@ impl AgentDirectory {
     }
 
     /// Returns the list without some agents, e.g. those that are down on purpose.
-    #[must_use]
     pub fn without(&self, names: &BTreeSet<AgentName>) -> Self {
         let entries = self.entries.iter().cloned();
         let (mut left_out, kept): (Vec<_>, _) =
@@ -119,7 +115,6 @@ impl AgentDirectory {
     }
 
     /// Returns the agents that [`AgentDirectory::without`] has removed.
-    #[must_use]
     pub fn left_out(&self) -> Self {
         Self {
             with_nodes: self.with_nodes.clone(),
@@ -128,7 +123,6 @@ impl AgentDirectory {
     }
 
     /// Returns a list that knows when the tasks of these clients had ended, see [`Target::tasks_ended_at`].
-    #[must_use]
     pub fn with_ended_tasks(&self, ended: BTreeMap<AgentName, SystemTime>) -> Self {
         Self {
             tasks_ended: Arc::new(ended),
@@ -137,7 +131,6 @@ impl AgentDirectory {
     }
 
     /// Returns the agents of one region; `None` means the first region.
-    #[must_use]
     pub fn of_region(&self, region: Option<&str>) -> Self {
         Self {
             entries: Arc::new(in_region(&self.entries, region)),
@@ -147,8 +140,6 @@ impl AgentDirectory {
     }
 
     /// Returns the namespace of its calls.
-    #[doc(hidden)]
-    #[must_use]
     pub fn namespace(&self) -> &str {
         let mut all = self.entries.iter().chain(self.left_out.iter());
         all.next()
@@ -156,8 +147,6 @@ impl AgentDirectory {
     }
 
     /// Returns the same agents, with calls in another namespace.
-    #[doc(hidden)]
-    #[must_use]
     pub fn in_namespace(&self, namespace: &str) -> Self {
         if namespace == self.namespace() {
             return self.clone();
@@ -167,15 +156,12 @@ impl AgentDirectory {
     }
 
     /// Returns the same agents, with this timeout for their calls.
-    #[doc(hidden)]
-    #[must_use]
     pub fn with_timeout(&self, after: Duration) -> Self {
         let Ok(changed) = self.with_clients(|api| Ok::<_, Infallible>(api.timeout(after)));
         changed
     }
 
     /// Returns the same agents, each with a client that is made from its own.
-    #[doc(hidden)]
     pub fn with_clients<E>(&self, make: impl Fn(&Api) -> Result<Api, E>) -> Result<Self, E> {
         let mut changed = self.clone();
         for entries in [&mut changed.entries, &mut changed.left_out] {
@@ -187,7 +173,6 @@ impl AgentDirectory {
     }
 
     /// Returns the agents of each region, the cluster's first region first.
-    #[must_use]
     pub fn by_region(&self) -> Vec<Self> {
         let mut regions: Vec<Option<&str>> = Vec::new();
         for entry in self.entries.iter() {
@@ -203,7 +188,6 @@ impl AgentDirectory {
     }
 
     /// Returns all agents, servers first.
-    #[must_use]
     pub fn all(&self) -> &[AgentWithApi] {
         &self.entries
     }
@@ -228,13 +212,11 @@ impl AgentDirectory {
     }
 
     /// Returns an agent by its name.
-    #[must_use]
     pub fn get(&self, name: &AgentName) -> Option<&AgentWithApi> {
         self.entries.iter().find(|entry| &entry.info.name == name)
     }
 
     /// Returns the agent with this address, `IP:PORT`.
-    #[must_use]
     pub fn at(&self, address: &str) -> Option<&AgentWithApi> {
         let ip: Ipv4Addr = address.rsplit_once(':')?.0.parse().ok()?;
         if let Some(entry) = self.entries.iter().find(|entry| entry.info.address == ip) {
@@ -248,7 +230,6 @@ impl AgentDirectory {
 
     /// Returns the address at which this machine reaches an agent's address. Machines in a cloud also
     /// have a public address, which changes when they are stopped and started.
-    #[must_use]
     pub fn way_to(&self, (ip, port): (Ipv4Addr, u16)) -> (Ipv4Addr, u16) {
         let entry = self
             .machine_at(ip)
@@ -268,7 +249,6 @@ impl AgentDirectory {
 
     /// Returns an address at which any program of this machine reaches a task. Without a route, that is a port of this
     /// process, which works until `forwarders` is dropped.
-    #[doc(hidden)]
     pub async fn open_way_to(
         &self,
         at: (Ipv4Addr, u16),
@@ -281,15 +261,11 @@ impl AgentDirectory {
     }
 
     /// Returns the relay for requests to tasks, if this machine has no route to them.
-    #[doc(hidden)]
-    #[must_use]
     pub fn relay(&self) -> Option<&Relay> {
         self.relays().next()
     }
 
     /// Returns the relay for requests to tasks at this address. On a live cluster, each machine has its own, or none.
-    #[doc(hidden)]
-    #[must_use]
     pub fn relay_to(&self, ip: Ipv4Addr) -> Option<&Relay> {
         match self.machine_at(ip) {
             Some(entry) if entry.api.live.is_some() => entry.api.relay.as_ref(),
@@ -298,8 +274,6 @@ impl AgentDirectory {
     }
 
     /// Returns what went wrong with a relay since the last call.
-    #[doc(hidden)]
-    #[must_use]
     pub fn take_relay_trouble(&self) -> Option<String> {
         let troubles: Vec<_> = self.relays().filter_map(Relay::take_trouble).collect();
         troubles.into_iter().next()
@@ -333,8 +307,6 @@ impl AgentDirectory {
     }
 
     /// Returns whether an allocation is listed as running, although its tasks have ended with their client.
-    #[doc(hidden)]
-    #[must_use]
     pub fn has_ended_with_client(&self, alloc: &AllocStub) -> bool {
         let ended = self.tasks_ended.get(&AgentName(alloc.node_name.clone()));
         ended.is_some_and(|ended| is_running_since_before(alloc, *ended))

@@ -39,7 +39,6 @@ pub struct EmulationSpeed {
 
 impl EmulationSpeed {
     /// Returns how many times faster `other` is in each part of the work.
-    #[must_use]
     pub fn times_slower_than(&self, other: &Self) -> [(&'static str, f64); 3] {
         let ratio = |own: u32, others: u32| f64::from(others) / f64::from(own.max(1));
         [
@@ -53,7 +52,6 @@ impl EmulationSpeed {
     }
 
     /// Returns the geometric mean of these factors, so that no single part dominates.
-    #[must_use]
     pub fn slowness_beside(&self, other: &Self) -> f64 {
         let product: f64 = self
             .times_slower_than(other)
@@ -200,7 +198,6 @@ pub fn judge(
 
 /// Finds out from a program's log why its container did not start. Emulation may have worked when the
 /// cluster was created, and be gone when an agent starts again.
-#[must_use]
 pub fn fault_in_log(log: &str) -> Option<EmulationFailure> {
     refused_start(log).map(|(fault, _)| fault)
 }

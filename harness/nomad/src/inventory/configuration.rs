@@ -36,7 +36,6 @@ pub struct Configured {
 
 impl Configured {
     /// Returns whether a setting has an effect on the agents.
-    #[must_use]
     pub fn has_effect(&self, key: &str) -> bool {
         let mut ends = key.match_indices('.').map(|(at, _)| at).chain([key.len()]);
         // The key itself or a block that contains it may be ignored.
@@ -58,7 +57,6 @@ pub type Answer = Result<(BTreeMap<String, Value>, Vec<String>), String>;
 
 impl Configuration {
     /// Combines the answers of all agents, and keeps their order.
-    #[must_use]
     pub fn of(answers: Vec<(AgentName, Role, Answer)>) -> Self {
         let mut all = Self::default();
         let mut positions = HashMap::new();
@@ -88,7 +86,6 @@ impl Configuration {
 }
 
 /// Returns a short list of names, in which consecutive numbers are combined, e.g. `server-1..3, web`.
-#[must_use]
 pub fn ranges<'a>(names: impl IntoIterator<Item = &'a str>) -> String {
     // The first name of each range, and its prefix and last number.
     let mut parts: Vec<(&str, Option<(&str, u32)>)> = Vec::new();

@@ -63,7 +63,6 @@ pub struct NodeCapacity {
 
 impl NodeCapacity {
     /// Reads a response of `node/ID`.
-    #[must_use]
     pub fn of(node: &Value) -> Option<Self> {
         let cpu = |part: &str| node[part]["Cpu"]["CpuShares"].as_u64();
         let memory = |part: &str| node[part]["Memory"]["MemoryMB"].as_u64();

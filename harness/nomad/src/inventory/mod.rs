@@ -29,7 +29,6 @@ pub struct AgentReport {
 
 impl AgentReport {
     /// Converts the information about an agent.
-    #[must_use]
     pub fn of(agent: &AgentInfo) -> Self {
         Self {
             name: agent.name.clone(),

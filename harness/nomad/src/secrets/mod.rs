@@ -103,7 +103,6 @@ impl RunSecrets {
     }
 
     /// Returns these secrets together with those of the cluster.
-    #[must_use]
     pub fn with_tokens_of(&self, target: &dyn Target) -> Self {
         let mut secrets = self.clone();
         for agent in target.agents() {
@@ -166,7 +165,6 @@ impl RunSecrets {
     }
 
     /// Returns a copy of a text, in which the secrets are [replaced](Self::hide).
-    #[must_use]
     pub fn hidden(&self, text: &str) -> String {
         let mut text = text.to_owned();
         self.hide(&mut text);

@@ -108,7 +108,6 @@ pub struct SettingPath {
 
 impl SettingPath {
     /// Reads a key of a configuration file, such as `client.cni_path`, or of an inventory: `agent.Client.CNIPath`.
-    #[must_use]
     pub fn parse(dotted: &str) -> Self {
         let (mut path, mut rest) = (Self::default(), dotted);
         loop {
@@ -125,7 +124,6 @@ impl SettingPath {
     }
 
     /// Returns the path of a field, a labelled block or an item of a list.
-    #[must_use]
     pub fn child(&self, part: &str) -> Self {
         let mut child = match self.next {
             _ if self.has_labels() => self.joined(part, NAME),
@@ -169,20 +167,17 @@ impl SettingPath {
     }
 
     /// Returns the name that users see.
-    #[must_use]
     pub fn name(&self) -> &str {
         &self.name
     }
 
     /// Returns whether its parts are named objects, such as namespaces or volumes.
-    #[must_use]
     pub fn has_labels(&self) -> bool {
         LABELLED.contains(&self.shape.as_str())
     }
 
     /// Returns whether the path is a pattern's, or below it. A pattern may have one `*`, and then never matches a
     /// word that the user chose.
-    #[must_use]
     pub fn is_in(&self, pattern: &str) -> bool {
         let Some((head, tail)) = pattern.split_once('*') else {
             let rest = self.name.strip_prefix(pattern);
@@ -192,25 +187,21 @@ impl SettingPath {
         rest.is_some_and(|rest| prefixes(rest).any(|prefix| prefix.ends_with(tail)))
     }
 
-    #[must_use]
     pub fn is_in_any(&self, patterns: &[&str]) -> bool {
         patterns.iter().any(|pattern| self.is_in(pattern))
     }
 
     /// Returns whether the field holds a secret. The label of a namespace, pool or volume never decides that.
-    #[must_use]
     pub fn is_secret(&self) -> bool {
         self.is_secret
     }
 
     /// Returns whether only the user sets it, to anything.
-    #[must_use]
     pub fn is_free_form(&self) -> bool {
         self.is_in_any(FREE_FORM)
     }
 
     /// Returns why it may differ between clusters that are set up alike.
-    #[must_use]
     pub fn expected(&self) -> Option<&'static ExpectedDifference> {
         expected::TABLE
             .iter()
@@ -218,14 +209,12 @@ impl SettingPath {
     }
 
     /// Returns whether reports contain it.
-    #[must_use]
     pub fn is_stored(&self) -> bool {
         self.expected()
             .is_none_or(|entry| entry.scope != ExpectedDifferenceScope::Always)
     }
 
     /// Returns what a report stores of a value.
-    #[must_use]
     pub fn stored_value(&self, value: &Value, storage: ValueStorage) -> Value {
         if value.is_boolean() || value.is_number() && !self.is_free_form() && !self.is_secret {
             return value.clone();
@@ -260,7 +249,6 @@ fn looks_like_substitute(text: &str) -> bool {
 }
 
 /// Returns the text from which the checksum of a value is made.
-#[must_use]
 pub fn as_text(value: &Value) -> String {
     value
         .as_str()
@@ -268,13 +256,11 @@ pub fn as_text(value: &Value) -> String {
 }
 
 /// Returns what is stored in place of a text that may hold a secret.
-#[must_use]
 pub fn as_checksum(text: &str) -> String {
     format!("{CHECKSUM_PREFIX}{:04x}", checksum(text))
 }
 
 /// Returns whether a stored text comes from [`as_checksum`].
-#[must_use]
 pub fn is_checksum(text: &str) -> bool {
     text.starts_with(CHECKSUM_PREFIX)
 }

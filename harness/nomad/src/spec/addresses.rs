@@ -18,7 +18,6 @@ const SERVERS_MAX: u16 = 5;
 
 /// Returns the second address of a server of the first region, or the first one if the second is given; `None` for
 /// other agents.
-#[must_use]
 pub fn other_address(address: Ipv4Addr) -> Option<Ipv4Addr> {
     let [first, second, third, host] = address.octets();
     let hosts = 11..=19;
@@ -35,7 +34,6 @@ impl ClusterSpec {
     ///
     /// # Panics
     /// If the specification was not [validated](Self::validate), or the subnet is smaller than a /24.
-    #[must_use]
     pub fn plan(&self, subnet: Subnet) -> Vec<AgentPlan> {
         assert!(
             self.clients <= CLIENTS_MAX && subnet.prefix() <= 24,

@@ -18,7 +18,6 @@ pub const PLACEHOLDER: &str = "stand-in";
 /// Returns the address that user data sees for a machine of an autoscaling group. The user data runs once for the whole
 /// group, as its machine 0, which has the address `group`. The others have lower addresses, so a script that takes the
 /// first one of a sorted list does not find itself.
-#[must_use]
 pub fn member_address(group: Ipv4Addr, number: usize) -> Ipv4Addr {
     match u8::try_from(number) {
         Ok(0) | Err(_) => group,
@@ -27,8 +26,6 @@ pub fn member_address(group: Ipv4Addr, number: usize) -> Ipv4Addr {
 }
 
 /// Returns the public address that stands beside a private one, from the range for benchmarks.
-#[doc(hidden)]
-#[must_use]
 pub fn public_address(private: Ipv4Addr) -> Ipv4Addr {
     let [a, b, c, d] = private.octets();
     Ipv4Addr::new(198, 19, a ^ b.reverse_bits() ^ c, d)
@@ -81,7 +78,6 @@ pub enum CloudJoin {
 
 impl CloudJoin {
     /// Returns a description in one line.
-    #[must_use]
     pub fn text(&self) -> String {
         match self {
             Self::Answered(cloud) => format!(
@@ -146,7 +142,6 @@ pub struct CloudMachine {
 
 impl Adoption {
     /// Returns the data for answers in place of AWS; `None` if no agent needs them.
-    #[must_use]
     pub fn answered(&self) -> Option<&Cloud> {
         match &self.cloud {
             Some(CloudJoin::Answered(cloud)) => Some(cloud),
@@ -155,7 +150,6 @@ impl Adoption {
     }
 
     /// Describes the differences from the original cluster in one line.
-    #[must_use]
     pub fn note(&self) -> String {
         let keys: BTreeSet<&str> = self
             .agents
@@ -185,8 +179,6 @@ impl Adoption {
     }
 
     /// Returns the version of [`Self::version`] that the configuration has.
-    #[doc(hidden)]
-    #[must_use]
     pub fn original_version(&self) -> Option<semver::Version> {
         self.version.as_ref()?.theirs.as_ref()?.parse().ok()
     }
@@ -204,7 +196,6 @@ impl Adoption {
     }
 
     /// Returns whether an agent is both a server and a client.
-    #[must_use]
     pub fn is_both(&self, agent: &AgentName) -> bool {
         let mut agents = self.agents.iter();
         agents.any(|adopted| {
@@ -214,7 +205,6 @@ impl Adoption {
 
     /// Returns the agent that an address means in the configuration of the agent `seen_by`. In its own group, each
     /// agent is machine 0 of [`member_address`].
-    #[must_use]
     pub fn agent_at(&self, address: &str, seen_by: &AgentName) -> Option<&Adopted> {
         let wanted: Ipv4Addr = address.parse().ok()?;
         let own = self.agents.iter().filter(|agent| agent.name == *seen_by);
@@ -268,14 +258,12 @@ pub struct Ports {
 
 impl Ports {
     /// Returns whether the range contains a port.
-    #[must_use]
     pub fn has(&self, transport: Transport, port: u16) -> bool {
         self.transport == transport && (self.first..=self.last).contains(&port)
     }
 }
 
 /// Returns a line of [`Adoption::closed_there`], e.g. `clients to servers: 4646/tcp, 4648/udp`.
-#[must_use]
 pub fn closed_line(from: Role, to: Role, ports: &[(Transport, u16)]) -> String {
     let ports = ports
         .iter()
@@ -284,7 +272,6 @@ pub fn closed_line(from: Role, to: Role, ports: &[(Transport, u16)]) -> String {
 }
 
 /// Returns whether one of the lines from [`closed_line`] closes a TCP port. Cluster folders store only these lines.
-#[must_use]
 pub fn is_closed(lines: &[String], from: Role, to: Role, port: u16) -> bool {
     let start = closed_line(from, to, &[]);
     let lists = lines.iter().filter_map(|line| line.strip_prefix(&start));
@@ -307,7 +294,6 @@ impl Transport {
     pub const ALL: [Self; 2] = [Self::Tcp, Self::Udp];
 
     /// Returns its name, as in security groups.
-    #[must_use]
     pub fn name(self) -> &'static str {
         match self {
             Self::Tcp => "tcp",

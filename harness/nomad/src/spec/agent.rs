@@ -33,20 +33,17 @@ pub struct AgentName(pub String);
 
 impl AgentName {
     /// Returns the name of agent number `number` (from 1) of a role.
-    #[must_use]
     pub fn new(role: Role, number: u16) -> Self {
         Self(format!("{role}-{number}"))
     }
 
     /// Returns the name of agent number `number` (from 1) of a role in an additional region, e.g.
     /// `west-server-1`.
-    #[must_use]
     pub fn in_region(region: &str, role: Role, number: u16) -> Self {
         Self(format!("{region}-{role}-{number}"))
     }
 
     /// Returns the name as text.
-    #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
     }
@@ -77,7 +74,6 @@ pub struct AgentPlan {
 impl AgentPlan {
     /// Returns its second address, for clusters with a metadata service. It is in the same network as
     /// the service's address (169.254.169.254), so that no route is needed.
-    #[must_use]
     pub fn link_local(&self) -> Ipv4Addr {
         let [.., host] = self.address.octets();
         Ipv4Addr::new(169, 254, 10, host)

@@ -18,7 +18,6 @@ pub enum Arch {
 
 impl Arch {
     /// Returns this machine's architecture; `None` if it is not supported.
-    #[must_use]
     pub fn host() -> Option<Self> {
         match std::env::consts::ARCH {
             "x86_64" => Some(Self::Amd64),
@@ -29,7 +28,6 @@ impl Arch {
     }
 
     /// Returns the platform for Docker, e.g. `linux/s390x`.
-    #[must_use]
     pub fn platform(self) -> String {
         format!("linux/{self}")
     }

@@ -22,7 +22,6 @@ impl DataSize {
     const MIB_MAX: u64 = 64 * 1024;
 
     /// Returns the size in bytes.
-    #[must_use]
     pub fn bytes(self) -> u64 {
         self.mib << 20
     }

@@ -23,7 +23,6 @@ pub use self::agent::{AgentName, AgentPlan, Role};
 pub use self::arch::{Arch, ArchError};
 pub use self::data_size::{DataSize, DataSizeError};
 pub use self::pull::{Pull, PullError};
-#[doc(hidden)]
 pub use self::subnet::parse_network;
 pub use self::subnet::{Subnet, SubnetError};
 pub use self::validation::{SpecError, SpecProblem};
@@ -35,14 +34,11 @@ pub const RPC_PORT: u16 = 4647;
 /// Port for gossip, TCP and UDP, only on servers (4648).
 pub const SERF_PORT: u16 = 4648;
 /// In a closed cluster, clients use the ports from here on for their own connections. This machine cannot reach them.
-#[doc(hidden)]
 pub const FIRST_CLOSED_PORT: u16 = 56000;
 
 /// The region of a cluster for which none is chosen.
-#[doc(hidden)]
 pub const DEFAULT_REGION: &str = "global";
 /// The datacenter of a cluster for which none is chosen.
-#[doc(hidden)]
 pub const DEFAULT_DATACENTER: &str = "dc1";
 
 /// Maximum number of clients: the addresses of all agents must fit into a /24.
@@ -93,7 +89,6 @@ pub struct ClusterSpec {
 
 impl ClusterSpec {
     /// Returns the default cluster: three servers, three clients, region `global`, datacenter `dc1`.
-    #[must_use]
     pub fn new(name: impl Into<String>, arch: Arch) -> Self {
         Self {
             name: name.into(),
@@ -134,13 +129,11 @@ impl ClusterSpec {
     }
 
     /// Returns an agent's region.
-    #[must_use]
     pub fn region_of<'a>(&'a self, agent: &'a AgentPlan) -> &'a str {
         agent.region.as_deref().unwrap_or(&self.region)
     }
 
     /// Returns the names of all agents of a role.
-    #[doc(hidden)]
     pub fn names(&self, role: Role) -> impl Iterator<Item = AgentName> {
         let count = match role {
             Role::Server => self.servers,
@@ -164,13 +157,11 @@ impl ClusterSpec {
     }
 
     /// Returns an agent's architecture.
-    #[must_use]
     pub fn arch_of(&self, agent: &AgentName) -> Arch {
         self.agent_archs.get(agent).copied().unwrap_or(self.arch)
     }
 
     /// Returns the architectures of all agents.
-    #[must_use]
     pub fn archs(&self) -> BTreeSet<Arch> {
         let mut archs = self.archs_of(Role::Server);
         archs.append(&mut self.archs_of(Role::Client));
@@ -178,7 +169,6 @@ impl ClusterSpec {
     }
 
     /// Returns the architectures of a role's agents.
-    #[must_use]
     pub fn archs_of(&self, role: Role) -> BTreeSet<Arch> {
         self.names(role).map(|name| self.arch_of(&name)).collect()
     }

@@ -22,7 +22,6 @@ pub struct Subnet {
 impl Subnet {
     /// Returns the network with this prefix length that contains `address`; `None` if `prefix` is more
     /// than 32.
-    #[must_use]
     pub fn new(address: Ipv4Addr, prefix: u8) -> Option<Self> {
         if prefix > 32 {
             return None;
@@ -40,7 +39,6 @@ impl Subnet {
     }
 
     /// Returns the address with this host part.
-    #[must_use]
     pub fn host(self, number: u32) -> Ipv4Addr {
         debug_assert_eq!(
             number & Self::mask(self.prefix),
@@ -51,33 +49,27 @@ impl Subnet {
     }
 
     /// Returns the first address, which belongs to the bridge.
-    #[must_use]
     pub fn gateway(self) -> Ipv4Addr {
         self.host(1)
     }
 
     /// Returns the address of the container that answers in place of AWS.
-    #[must_use]
     pub fn responder(self) -> Ipv4Addr {
         self.host(RESPONDER_HOST)
     }
 
     /// Returns the address of the relay for requests to tasks.
-    #[doc(hidden)]
-    #[must_use]
     pub fn relay(self) -> Ipv4Addr {
         self.host(RELAY_HOST)
     }
 
     /// Returns whether the networks have common addresses.
-    #[must_use]
     pub fn overlaps(self, other: Self) -> bool {
         let mask = Self::mask(self.prefix.min(other.prefix));
         u32::from(self.address) & mask == u32::from(other.address) & mask
     }
 
     /// Returns the prefix length.
-    #[must_use]
     pub fn prefix(self) -> u8 {
         self.prefix
     }
@@ -96,8 +88,6 @@ impl From<Subnet> for String {
 }
 
 /// Parses a network in CIDR notation as Go does, which refuses leading zeros in an IPv4 address.
-#[doc(hidden)]
-#[must_use]
 pub fn parse_network(text: &str) -> Option<IpNet> {
     let network: IpNet = text.parse().ok()?;
     let address = network.addr();

@@ -28,7 +28,6 @@ impl ClusterSpec {
 
     /// Like [`Self::validate`]. A copy of another cluster may have any number of servers, because its scenarios can
     /// show the consequences of a bad one.
-    #[doc(hidden)]
     pub fn validate_as(&self, is_copy: bool) -> Result<(), SpecError> {
         let mut problems = Vec::new();
         self.check_name(&mut problems);
@@ -157,7 +156,6 @@ impl std::error::Error for SpecError {}
 
 impl SpecError {
     /// Returns a command that works, if there is a single best one.
-    #[must_use]
     pub fn hint(&self) -> Option<String> {
         self.problems.iter().find_map(SpecProblem::hint)
     }

@@ -99,7 +99,6 @@ impl Capability {
     ];
 
     /// Returns the command that enables it, if it depends on an option.
-    #[must_use]
     pub fn how_to_enable(self) -> Option<&'static str> {
         match self {
             Self::Consul => Some("rehearse run --consul, with real Nomad"),
@@ -129,7 +128,6 @@ impl Capability {
     }
 
     /// Returns its name in scenarios and messages, e.g. `stop-start`.
-    #[must_use]
     pub fn word(self) -> String {
         let word = serde_json::to_value(self).unwrap_or_default();
         word.as_str().unwrap_or_default().to_owned()

@@ -3,7 +3,6 @@
 use crate::client::types::TaskEvent;
 
 /// A task of an allocation that a client has not garbage collected yet.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default)]
 pub struct ClientTask {
     pub name: String,

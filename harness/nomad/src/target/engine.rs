@@ -28,7 +28,6 @@ pub struct EngineInfo {
 
 impl EngineInfo {
     /// Returns the text for outputs. It always says if the agents are simulated.
-    #[must_use]
     pub fn label(&self) -> String {
         let label = if self.simulated {
             format!("SIMULATED agent (follows Nomad {})", self.version)
@@ -40,7 +39,6 @@ impl EngineInfo {
     }
 
     /// Returns a short text, e.g. `SIMULATED 1.8.3` or `nomad 1.8.3`.
-    #[must_use]
     pub fn tag(&self) -> String {
         let word = if self.simulated { "SIMULATED" } else { "nomad" };
         format!(
@@ -52,7 +50,6 @@ impl EngineInfo {
     }
 
     /// Returns the text for Docker's labels, e.g. `simulator 1.8.3`.
-    #[must_use]
     pub fn record(&self) -> String {
         format!("{} {}{}", self.kind, self.version, self.deviations())
     }

@@ -23,7 +23,6 @@ use crate::spec::{AgentName, Arch, Role};
 use crate::tls::CertificateAndKey;
 
 pub use self::capability::Capability;
-#[doc(hidden)]
 pub use self::client_task::ClientTask;
 pub use self::engine::EngineInfo;
 pub use self::network::{Line, Traffic, Way};
@@ -50,7 +49,6 @@ pub struct AgentInfo {
 
 impl AgentInfo {
     /// Returns its architecture for outputs. It always says if the agent is emulated.
-    #[must_use]
     pub fn platform(&self) -> String {
         if self.emulated {
             format!("{} (emulated)", self.arch)
@@ -60,7 +58,6 @@ impl AgentInfo {
     }
 
     /// Returns the agent's name for errors, with the architecture if it is emulated.
-    #[must_use]
     pub fn called(&self) -> String {
         if self.emulated {
             format!("`{}` on {}", self.name, self.platform())
@@ -171,13 +168,11 @@ impl std::fmt::Debug for ControlError {
 
 impl ControlError {
     /// Returns whether the cause is [`Killed`]. The agent has ended then.
-    #[must_use]
     pub fn was_killed(&self) -> bool {
         self.source.is::<Killed>()
     }
 
     /// Returns whether the cause is [`FaultInterrupted`]. The agent has started then.
-    #[must_use]
     pub fn was_fault_interrupted(&self) -> bool {
         self.source.is::<FaultInterrupted>()
     }
@@ -232,17 +227,14 @@ pub trait Target: Send + Sync {
         false
     }
     /// Returns whether this is the user's own cluster, which `rehearse` has not started.
-    #[doc(hidden)]
     fn is_live(&self) -> bool {
         false
     }
     /// Changes a built-in job, in the API's format, so that it runs on this cluster.
-    #[doc(hidden)]
     fn fit_sample_job(&self, _job: &mut serde_json::Value) {}
 
     /// Returns the TCP addresses that are open in the network of a task's container, or else in that of its client.
     /// Returns `None` if they cannot be read.
-    #[doc(hidden)]
     async fn listeners(
         &self,
         _client: &AgentName,
@@ -252,17 +244,14 @@ pub trait Target: Send + Sync {
     }
     /// Returns what the closed network has blocked: the name of a task's container or of a client, with a name that did
     /// not resolve there, or with `None` for a refused connection.
-    #[doc(hidden)]
     async fn blocked_egress(&self) -> Vec<(String, Option<String>)> {
         Vec::new()
     }
     /// Returns the files and folders that a task's container has written, and that end with it.
-    #[doc(hidden)]
     async fn unsaved_paths(&self, _client: &AgentName, _container: &str) -> Vec<String> {
         Vec::new()
     }
     /// Returns whether a file or a folder in a task's container is empty, if that can be read.
-    #[doc(hidden)]
     async fn is_empty_path(
         &self,
         _client: &AgentName,
@@ -272,7 +261,6 @@ pub trait Target: Send + Sync {
         None
     }
     /// Runs a shell script without a network. It gets these files, and the first or the next version as `nomad`.
-    #[doc(hidden)]
     async fn run_alone(
         &self,
         _is_next: bool,
@@ -282,22 +270,18 @@ pub trait Target: Send + Sync {
         unsupported("run a container beside", &all_agents())
     }
     /// Returns how a part of `rehearse` has failed: the cluster's Docker proxy, or a setting that it wrote.
-    #[doc(hidden)]
     async fn own_failure(&self) -> Option<String> {
         None
     }
     /// Returns why tasks lack the socket of the Task API, which they would have on a real machine.
-    #[doc(hidden)]
     fn missing_task_api(&self) -> Option<String> {
         None
     }
     /// Returns whether it supports [`Target::client_tasks`].
-    #[doc(hidden)]
     fn can_list_client_tasks(&self) -> bool {
         false
     }
     /// Returns the tasks that are found on a client itself; `None` if its machine is off.
-    #[doc(hidden)]
     async fn client_tasks(
         &self,
         client: &AgentName,
@@ -309,7 +293,6 @@ pub trait Target: Send + Sync {
         unsupported("add a client to", &all_agents())
     }
     /// Like [`Target::add_client`], with any role, the first or the next version, and changes of the settings.
-    #[doc(hidden)]
     async fn add_agent(
         &self,
         _: Role,
@@ -319,7 +302,6 @@ pub trait Target: Send + Sync {
         unsupported("add an agent to", &all_agents())
     }
     /// Like [`Target::upgrade`], back to the first version.
-    #[doc(hidden)]
     async fn downgrade(&self, agent: &AgentName) -> Result<(), ControlError> {
         unsupported("downgrade", agent)
     }
@@ -328,7 +310,6 @@ pub trait Target: Send + Sync {
         Vec::new()
     }
     /// Returns these notes as data.
-    #[doc(hidden)]
     fn findings(&self) -> Vec<RunFinding> {
         Vec::from_iter(
             self.notes()
@@ -456,7 +437,6 @@ pub trait Target: Send + Sync {
         unsupported("find the CA of", &all_agents())
     }
     /// Writes the agent's configuration with these changes. It reads that when it starts or reloads its files.
-    #[doc(hidden)]
     async fn give_settings(
         &self,
         agent: &AgentName,

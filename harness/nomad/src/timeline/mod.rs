@@ -115,14 +115,11 @@ struct Inner {
 
 impl TimelineRecorder {
     /// Starts a timeline now.
-    #[must_use]
     pub fn new(listener: Option<TimelineListener>) -> Self {
         Self::hiding(RunSecrets::default(), listener)
     }
 
     /// Starts a timeline whose events contain none of these secrets.
-    #[doc(hidden)]
-    #[must_use]
     pub fn hiding(secrets: RunSecrets, listener: Option<TimelineListener>) -> Self {
         Self {
             inner: Arc::new(Inner {
@@ -136,20 +133,16 @@ impl TimelineRecorder {
     }
 
     /// Returns the secrets of the run.
-    #[doc(hidden)]
-    #[must_use]
     pub fn secrets(&self) -> &RunSecrets {
         &self.inner.secrets
     }
 
     /// Returns the time since the start of the timeline.
-    #[must_use]
     pub fn elapsed(&self) -> Duration {
         self.inner.start.elapsed()
     }
 
     /// Returns when the timeline started, RFC 3339.
-    #[must_use]
     pub fn started_at(&self) -> String {
         rfc3339(self.inner.started_at)
     }
@@ -192,7 +185,6 @@ impl TimelineRecorder {
     }
 
     /// Returns the time between the start and a moment in milliseconds.
-    #[must_use]
     pub fn at_ms(&self, moment: Instant) -> f64 {
         millis(moment.saturating_duration_since(self.inner.start))
     }
@@ -210,7 +202,6 @@ impl TimelineRecorder {
     }
 
     /// Returns everything that was recorded so far.
-    #[must_use]
     pub fn timeline(&self) -> Timeline {
         self.lock().clone()
     }
@@ -222,7 +213,6 @@ impl TimelineRecorder {
 }
 
 /// Returns a duration in milliseconds, rounded to microseconds.
-#[must_use]
 pub fn millis(duration: Duration) -> f64 {
     // This is only inexact for runs of several years.
     (duration.as_secs_f64() * 1_000_000.0).round() / 1_000.0

@@ -52,7 +52,6 @@ pub struct RequestBucket {
 
 impl RequestSeries {
     /// Divides the requests into slices. The start of the first slice is a multiple of the length.
-    #[must_use]
     pub fn of(name: impl Into<String>, mut samples: Vec<RequestSample>) -> Self {
         samples.sort_by(|a, b| a.at_ms.total_cmp(&b.at_ms));
         let first = samples.first().map_or(0.0, |sample| sample.at_ms);

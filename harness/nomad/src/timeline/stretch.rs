@@ -62,7 +62,6 @@ impl AgentStatePeriods {
     }
 
     /// Returns the periods, sorted by agent and time. The last one of each agent lasts until `end_ms`.
-    #[must_use]
     pub fn end(mut self, end_ms: f64) -> Vec<AgentStatePeriod> {
         let order = |a: &AgentStatePeriod, b: &AgentStatePeriod| {
             a.agent.cmp(&b.agent).then(a.from_ms.total_cmp(&b.from_ms))

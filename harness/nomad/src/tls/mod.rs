@@ -71,7 +71,6 @@ impl From<Role> for LeafKind {
 
 /// Returns the names of the files with the certificate and the key, as `nomad tls cert create` uses
 /// them.
-#[must_use]
 pub fn leaf_files(region: &str, kind: LeafKind) -> (String, String) {
     let stem = format!("{region}-{}-nomad", kind.as_str());
     (format!("{stem}.pem"), format!("{stem}-key.pem"))
@@ -163,7 +162,6 @@ impl CertificateAuthority {
     }
 
     /// Returns the authority's own certificate and key.
-    #[must_use]
     pub fn pair(&self) -> &CertificateAndKey {
         &self.pair
     }

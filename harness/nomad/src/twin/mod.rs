@@ -46,7 +46,6 @@ impl fmt::Debug for Twin {
 }
 
 impl Twin {
-    #[must_use]
     pub fn of(original: OriginalCluster) -> Self {
         Self {
             original: Arc::new(original),
@@ -65,13 +64,11 @@ impl Twin {
             .push(ClientNeed { groups, clients });
     }
 
-    #[must_use]
     pub fn has_needs(&self) -> bool {
         self.needs.is_some()
     }
 
     /// Returns how many clients the twin has, unless the user or a scenario decides that.
-    #[must_use]
     pub fn client_count(&self) -> u16 {
         let groups = &self.original.groups;
         let mut clients = ChosenClients::new(groups, CLIENTS_MAX);
@@ -83,7 +80,6 @@ impl Twin {
     }
 
     /// Returns the group of each client in a twin of this size. Empty if the original has no clients.
-    #[must_use]
     pub fn clients(&self, count: u16) -> Vec<&NodeGroup> {
         let groups = &self.original.groups;
         let placements = clients::by_placement(groups);
@@ -96,7 +92,6 @@ impl Twin {
     }
 
     /// Returns what each agent copies. The keys that `spec` sets for all agents are left out.
-    #[must_use]
     pub fn agent_settings(&self, spec: &ClusterSpec) -> AgentSettings {
         self.copy_agents(spec, &mut Omissions::default())
     }

@@ -197,13 +197,11 @@ impl NodeGroup {
     }
 
     /// Returns a value as the inventory has it, by its key in configuration files.
-    #[must_use]
     pub fn setting(&self, key: &str) -> Option<&Value> {
         self.agent.get(key)
     }
 
     /// Returns whether the nodes really lack an attribute that [`Self::attributes`] lacks.
-    #[must_use]
     pub fn stores_attribute(&self, name: &str) -> bool {
         let key = format!("node.Attributes.{name}");
         self.agent.rest.is_some()
@@ -307,7 +305,6 @@ impl OriginalCluster {
     }
 
     /// Returns whether the capabilities of a namespace let its jobs use a driver.
-    #[must_use]
     pub fn allows_driver(&self, namespace: &str, driver: &str) -> bool {
         self.objects.allows_driver(namespace, driver)
     }

@@ -23,7 +23,6 @@ pub struct MachineComparison {
 impl AwsCluster {
     /// Compares the cluster with another description of it. If a value is unknown on one side, it is
     /// neither equal nor a difference.
-    #[must_use]
     pub fn against(&self, other: &Self) -> MachineComparison {
         let mut witness = MachineComparison::default();
         for machine in &self.machines {

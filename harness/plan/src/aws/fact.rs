@@ -26,7 +26,6 @@ pub enum TerraformFact<T> {
 }
 
 impl<T> TerraformFact<T> {
-    #[doc(hidden)]
     pub fn new(value: T, site: &Site) -> Self {
         let site = site.clone();
         Self::Known { value, site }
@@ -71,7 +70,6 @@ impl<T> TerraformFact<T> {
     }
 
     /// Returns the value, if it is known.
-    #[must_use]
     pub fn known(&self) -> Option<&T> {
         if let Self::Known { value, .. } = self {
             Some(value)
@@ -81,7 +79,6 @@ impl<T> TerraformFact<T> {
     }
 
     /// Returns where it is set.
-    #[must_use]
     pub fn site(&self) -> Option<&Site> {
         match self {
             Self::Known { site, .. } | Self::Unknown { site, .. } => Some(site),
@@ -96,12 +93,10 @@ impl TerraformFact<String> {
     }
 
     /// Returns whether it is known to be this word.
-    #[doc(hidden)]
     pub fn is(&self, word: &str) -> bool {
         self.known().is_some_and(|value| value == word)
     }
 
-    #[doc(hidden)]
     pub fn known_or(&self, default: &str) -> String {
         self.known().map_or(default, String::as_str).to_owned()
     }

@@ -34,7 +34,6 @@ pub use self::adopt::{AdoptError, Agents, adopt};
 pub(crate) use self::adopt::{adopted, joins_by_consul};
 pub use self::comparison::MachineComparison;
 pub use self::fact::TerraformFact;
-#[doc(hidden)]
 pub use self::machines::GROUP_TAG;
 pub use self::machines::ansible::{playbook_near, runs_ansible};
 pub use self::machines::packer::PackerImage;
@@ -46,41 +45,31 @@ pub use self::machines::{
 };
 pub use self::needed::affects_output;
 pub(crate) use self::network::acls::blocks_internet;
-#[doc(hidden)]
 pub use self::network::cloud::cloud_join_with_consul;
 pub use self::network::consul::consul_join_problems;
 pub use self::network::firewall::{RuleDirection, RulePeer, SecurityGroupRule};
-#[doc(hidden)]
 pub use self::network::hosts::PublicAddress;
 pub(crate) use self::network::joining::{
     JoinProblem, is_join, isolated_agents, wrong_server_count,
 };
 pub use self::network::joining::{join_problems, joined_by_script};
-#[doc(hidden)]
 pub use self::network::permissions::distrusts_ec2;
 pub use self::network::permissions::may_not_describe;
 pub(crate) use self::network::permissions::{place_of_policy, reads_all_parameters};
 pub use self::network::subnets::PossibleSubnet;
-#[doc(hidden)]
 pub use self::roles::other_programs::sets_up_nomad;
 pub use self::secrets::{add_secrets_of_user_data, names_a_secret};
-#[doc(hidden)]
 pub use self::text::not_downloaded;
 pub use self::user_data::agent_files::{AgentConfigEntry, MergedAgentConfig, UnparsedAgentFile};
 pub use self::user_data::downloads::image_downloads;
-#[doc(hidden)]
 pub use self::user_data::jinja::render_templates;
-#[doc(hidden)]
 pub use self::user_data::made_up::{PlaceholderMatcher, pem_body, source_of_invalid_key};
 pub use self::user_data::places::TextOrigins;
 pub use self::user_data::script::WrittenFile;
 pub(crate) use self::user_data::script::{edits, written_files};
-#[doc(hidden)]
 pub use self::user_data::services::{config_options, config_paths};
 pub use self::user_data::steps::{CloudInitScript, steps};
-#[doc(hidden)]
 pub use self::user_data::unit::SystemdUnit;
-#[doc(hidden)]
 pub use self::user_data::words::words_of;
 pub use self::user_data::{cloud_config, parts};
 pub(crate) use self::user_data::{jinja, services};
@@ -132,7 +121,6 @@ pub struct AwsCluster {
 impl AwsCluster {
     /// Returns the cluster of a configuration. `dir` is its folder. The files there are used to find
     /// files that machines download.
-    #[must_use]
     pub fn of(configuration: &TerraformConfiguration, dir: &Path) -> Self {
         let places = TextOrigins::of(configuration, dir);
         let secrets = secrets::of(configuration);
@@ -185,7 +173,6 @@ impl AwsCluster {
         self.take_out_others_except(|_| false)
     }
 
-    #[doc(hidden)]
     pub fn take_out_others_except(
         &mut self,
         stays: impl Fn(&PlannedMachine) -> bool,
@@ -252,14 +239,12 @@ impl AwsCluster {
     }
 
     /// Returns the number of servers. A group of unknown size counts as one.
-    #[doc(hidden)]
     pub fn assumed_servers(&self) -> usize {
         self.of_role(Role::Server)
             .map(PlannedMachine::assumed_count)
             .sum()
     }
 
-    #[doc(hidden)]
     pub fn machine(&self, address: &str) -> Option<&PlannedMachine> {
         self.machines
             .iter()
@@ -267,7 +252,6 @@ impl AwsCluster {
     }
 
     /// Returns the architecture, if it is the same for all machines.
-    #[must_use]
     pub fn arch(&self) -> Option<Arch> {
         let mut archs = self.machines.iter().map(|machine| machine.arch);
         let first = archs.next()??;
@@ -275,7 +259,6 @@ impl AwsCluster {
     }
 
     /// Returns the cluster as readable text.
-    #[must_use]
     pub fn to_text(&self, all: bool) -> String {
         text::render(self, all)
     }

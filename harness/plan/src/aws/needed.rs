@@ -25,7 +25,6 @@ const HIDDEN_ARGUMENTS: &[&str] = &["description", "key_name", "name", "name_pre
 
 /// Returns whether a variable without a value leaves any part of the output unknown. The configuration
 /// must have been read without a value for it.
-#[must_use]
 pub fn affects_output(configuration: &TerraformConfiguration, variable: &str) -> bool {
     let variable = format!("var.{variable}");
     let is_caused_by_it = |cause: &Cause| cause.why == Why::NoValue && cause.what == variable;

@@ -30,7 +30,6 @@ const SECRET_ATTRIBUTES: &[(&str, &[&str])] = &[
 
 /// Returns whether a name, e.g. of a variable, suggests a secret strongly enough for `lint` to report it.
 /// Whether a value may be shown is another question, which `is_secret_name` answers.
-#[must_use]
 pub fn names_a_secret(name: &str) -> bool {
     let name = name.to_lowercase();
     // The path, the identifier or the lifetime of a secret is not secret.
@@ -83,7 +82,6 @@ pub(super) fn of(configuration: &TerraformConfiguration) -> RunSecrets {
 
 impl AwsCluster {
     /// Returns all that is hidden where user data is printed: also the values that reports hide because of their names.
-    #[must_use]
     pub fn secrets_for_output(&self, configuration: &TerraformConfiguration) -> RunSecrets {
         let mut secrets = self.secrets.clone();
         for (name, variable) in &configuration.variables {

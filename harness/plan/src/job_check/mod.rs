@@ -35,12 +35,9 @@ use serde::Serialize;
 
 use crate::aws::AwsCluster;
 
-#[doc(hidden)]
 pub use self::file::read_in_any_encoding;
 pub use self::file::{JobFileReadError, SIZE_MAX, read};
-#[doc(hidden)]
 pub use self::json::api_job_as_hcl;
-#[doc(hidden)]
 pub use self::recognise::is_job_file;
 pub use self::sources::{JobSourceText, SourceError};
 
@@ -184,7 +181,6 @@ pub struct CheckedJobFile {
 
 impl CheckedJobFile {
     /// Returns whether Nomad would reject it, no node could run it, or one of its tasks would fail.
-    #[must_use]
     pub fn is_refused(&self) -> bool {
         let mut findings = self.findings.iter();
         findings.any(|finding| finding.severity == JobFindingSeverity::Error)
@@ -314,14 +310,12 @@ fn without_edition(version: &Version) -> Version {
 }
 
 /// Checks a file in HCL, or in JSON as for `nomad job run -json`.
-#[must_use]
 pub fn check(file: &str, text: &str, options: &CheckOptions<'_>) -> CheckedJobFile {
     check_with(file, text, options, &Values::default())
 }
 
 /// Checks a file. Values of its variables may also come from the environment and from files. Those in
 /// `options` are arguments and take precedence.
-#[must_use]
 pub fn check_with(
     file: &str,
     text: &str,
@@ -500,7 +494,6 @@ fn add_parser_problems(problems: &[JobspecError], body: &Body, log: &mut Finding
 }
 
 /// Returns the message that a value on the command line is for a variable that the job file does not have.
-#[must_use]
 pub fn undeclared(name: &str, body: &Body) -> String {
     format!("`--var {name}=...`: {}", undeclared_message(name, body))
 }

@@ -30,7 +30,6 @@ pub struct JobSourceText {
     /// For the first file of a folder: the folder, and lines that name what was left out of it.
     listed: Option<(PathBuf, Vec<String>)>,
     /// The files of Terraform, the directory of the pack, or the template from which it was rendered.
-    #[doc(hidden)]
     pub rendered_from: Arc<[PathBuf]>,
 }
 
@@ -56,9 +55,6 @@ pub enum SourceError {
 
 impl JobSourceText {
     /// Reads the jobs at a path. `values` are those of the command line, and `environment` has Terraform's variables.
-    ///
-    /// # Errors
-    /// [`SourceError`].
     pub fn read_all(
         path: &Path,
         values: &Values,
@@ -88,7 +84,6 @@ impl JobSourceText {
     }
 
     /// Returns lines that name what [`JobSourceText::read_all`] leaves out of a folder. `jobs` are all that were read.
-    #[doc(hidden)]
     pub fn left_out<'a>(
         folder: &Path,
         jobs: impl Iterator<Item = &'a Self> + Clone,
@@ -124,8 +119,6 @@ impl JobSourceText {
     }
 
     /// Notes the file from which the user's command has rendered it. `lines` has a line of that for each of its own.
-    #[doc(hidden)]
-    #[must_use]
     pub fn with_template(self, template: &Path, lines: &[usize]) -> Self {
         let sites = lines
             .iter()
@@ -138,7 +131,6 @@ impl JobSourceText {
     }
 
     /// Replaces the path of each file that it comes from.
-    #[doc(hidden)]
     pub fn rename_files(&mut self, rename: &dyn Fn(&Path) -> PathBuf) {
         let renamed = |site: &Site| Site {
             file: rename(&site.file),
@@ -230,7 +222,6 @@ impl JobSourceText {
     }
 
     /// Returns where a line of the text was written. The first line is 1.
-    #[must_use]
     pub fn site(&self, line: usize) -> Site {
         let Some((whole, lines)) = &self.written else {
             return Site::line_of(Path::new(&self.name), line);

@@ -7,7 +7,6 @@ use super::{JobFinding, JobFindingSeverity, JobFindingSubject};
 const HOW_TO_RENDER: &str = "render it first, or use `rehearse job test --render COMMAND`";
 
 /// If a file is a template, returns the offset of its first action, and a message that says how to render it.
-#[must_use]
 pub fn find(_file: &str, text: &str) -> Option<(usize, String)> {
     // The beginning of an action. Tests of the shell and tables of TOML begin with `[[`, too.
     let action =

@@ -12,7 +12,6 @@ use crate::lists::counted;
 
 /// Returns the findings as readable text: place and message. The reason and the solution are added to
 /// the first finding of each rule.
-#[must_use]
 pub fn text(findings: &[LintFinding]) -> String {
     let mut text = EscapedLines::default();
     write(findings, &mut text).expect("writing to memory does not fail");
@@ -59,7 +58,6 @@ fn write(findings: &[LintFinding], text: &mut EscapedLines) -> std::fmt::Result 
 }
 
 /// Returns what would not work, and then one finding for each rule with advice.
-#[must_use]
 pub fn folded(findings: &[LintFinding]) -> Vec<LintFinding> {
     let mut shown = fold(findings, |finding| {
         (!finding.is_broken()).then_some(finding.rule)
@@ -99,7 +97,6 @@ fn severity_name(severity: LintSeverity) -> &'static str {
 }
 
 /// Returns the findings as SARIF 2.1.0.
-#[must_use]
 pub fn sarif(findings: &[LintFinding]) -> serde_json::Value {
     let rule_list: Vec<_> = rules()
         .map(|rule| {

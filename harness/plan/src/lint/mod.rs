@@ -38,10 +38,8 @@ use self::subject::Subject;
 use crate::aws::AwsCluster;
 use crate::lists::joined;
 
-#[doc(hidden)]
 pub use self::format::folded;
 pub use self::format::{sarif, text};
-#[doc(hidden)]
 pub use self::obstacles::{JoinObstacle, JoinObstacleKind, obstacles};
 pub use self::unknown::OUTDATED;
 
@@ -142,25 +140,21 @@ pub struct LintFinding {
 
 impl LintFinding {
     /// Returns whether it is certain that the cluster or a job would not work. The other findings are advice.
-    #[must_use]
     pub fn is_broken(&self) -> bool {
         self.severity == LintSeverity::Error && self.effect <= LintImpact::Jobs
     }
 
     /// Returns whether it reports a module that is not downloaded. That may contain the whole cluster.
-    #[must_use]
     pub fn is_missing_module(&self) -> bool {
         self.rule == unknown::NOT_DOWNLOADED
     }
 
     /// Returns whether it is about the ports that security groups close or open.
-    #[must_use]
     pub fn is_about_ports(&self) -> bool {
         firewall::RULES.iter().any(|rule| rule.id == self.rule)
     }
 
     /// Returns whether it is about how agents find each other.
-    #[must_use]
     pub fn is_about_joining(&self) -> bool {
         joining::RULES.iter().any(|rule| rule.id == self.rule)
     }
@@ -191,7 +185,6 @@ pub fn rules() -> impl Iterator<Item = &'static Rule> {
 }
 
 /// Returns Nomad's version according to the configuration, and where it is set.
-#[must_use]
 pub fn nomad_version(
     configuration: &TerraformConfiguration,
     cluster: &AwsCluster,
@@ -202,7 +195,6 @@ pub fn nomad_version(
 
 /// Checks a configuration, and the jobs for its cluster, with all rules. Findings are sorted by their
 /// effect, then by file and line.
-#[must_use]
 pub fn check(
     configuration: &TerraformConfiguration,
     cluster: &AwsCluster,
@@ -225,7 +217,6 @@ pub fn check(
 }
 
 /// Checks only whether the version of Nomad that a configuration installs is known, and has the agents' keys.
-#[must_use]
 pub fn check_version(
     configuration: &TerraformConfiguration,
     cluster: &AwsCluster,

@@ -34,7 +34,6 @@ pub enum JoinObstacleKind {
 }
 
 impl JoinObstacleKind {
-    #[must_use]
     pub fn with(self, message: String, site: Option<Site>, machines: Vec<String>) -> JoinObstacle {
         let mut finding = RunFindingKind::Problem.with(message);
         for address in machines {
@@ -52,7 +51,6 @@ impl JoinObstacleKind {
 
 /// Returns the obstacles of a cluster. Unlike `lint`, it leaves out mistakes that the agents can overcome, such as a
 /// tag that only one of the servers lacks.
-#[must_use]
 pub fn obstacles(
     configuration: &TerraformConfiguration,
     cluster: &AwsCluster,

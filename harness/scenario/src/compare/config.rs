@@ -96,7 +96,6 @@ pub struct ConfigFileComparison {
 
 impl ConfigFileComparison {
     /// Returns the result. Without a key that was compared, nothing is proved.
-    #[must_use]
     pub fn verdict(&self) -> Verdict {
         let alike = (self.alike > 0).then_some(Verdict::Passed);
         let unknown = self.not_executed.iter().map(|_| Verdict::Inconclusive);
@@ -113,7 +112,6 @@ impl ConfigFileComparison {
 }
 
 /// Where the settings of a local cluster come from.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LocalSettings {
     /// `rehearse` has chosen them.
@@ -153,7 +151,6 @@ fn why_expected(
 /// Compares the agents of a local cluster with those of a configuration. Agents with the same name are compared with
 /// each other, otherwise those with the same position among the agents of their role. `declared` returns why a key of
 /// an agent cannot be the same.
-#[must_use]
 pub fn compare(
     here: &[ComparedAgentConfig],
     there: &[ComparedAgentConfig],
@@ -163,8 +160,6 @@ pub fn compare(
 }
 
 /// Like [`compare`], for any local cluster.
-#[doc(hidden)]
-#[must_use]
 pub fn compare_local(
     here: &[ComparedAgentConfig],
     local: LocalSettings,

@@ -12,7 +12,6 @@ use crate::report::html::tables::{section, table, table_row};
 use crate::report::html::{escaped_with_code, page};
 
 /// Returns the comparison as text for a terminal.
-#[must_use]
 pub fn to_text(outcome: &ConfigFileComparison) -> String {
     let mut lines = Vec::new();
     for declared in &outcome.differences {
@@ -42,7 +41,6 @@ fn difference(found: &ConfigDifference) -> String {
 }
 
 /// Returns the comparison as an HTML page. `sides` is a description of the two sides.
-#[must_use]
 pub fn to_html(outcome: &ConfigFileComparison, sides: &str) -> String {
     let verdict = outcome.verdict();
     let differences: String = outcome.differences.iter().map(difference_row).collect();
@@ -79,7 +77,6 @@ fn window_row(window: &Window) -> String {
 }
 
 /// Returns the comparison in Markdown for the summary of a build. `sides` is a description of the two sides.
-#[must_use]
 pub fn to_markdown(outcome: &ConfigFileComparison, sides: &str) -> String {
     let mut text = format!(
         "### {}\n\n{}\n\n| | here | there | |\n|---|---|---|---|\n",

@@ -11,7 +11,6 @@ use crate::report::scheduler::link_to;
 
 impl ComparisonOutcome {
     /// Returns the page.
-    #[must_use]
     pub fn to_html(&self) -> String {
         let verdict = self.verdict();
         let mut answer = self.answer();

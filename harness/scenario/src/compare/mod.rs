@@ -40,9 +40,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 pub use configured::TimerRow;
-#[doc(hidden)]
 pub use last_results::LastResults;
-#[doc(hidden)]
 pub use outcome::ComparisonOutcome;
 pub use released::{to_detailed_text, to_html, to_markdown, to_text};
 pub use runs::{Comparison, compare};

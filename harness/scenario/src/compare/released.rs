@@ -151,25 +151,21 @@ fn read_subject(kind: Kind, area: Area, subject: &str) -> Row {
 
 /// Returns the answer, the sides, the differences, and the measurements next to each other. What was not
 /// compared is only counted.
-#[must_use]
 pub fn to_text(comparison: &Comparison) -> String {
     ComparisonOutcome::from(comparison).to_text()
 }
 
 /// Like [`to_text`], but also lists the times that follow from the timers, and what was not compared.
-#[must_use]
 pub fn to_detailed_text(comparison: &Comparison) -> String {
     ComparisonOutcome::from(comparison).to_detailed_text()
 }
 
 /// Returns the comparison in Markdown for the summary of a build.
-#[must_use]
 pub fn to_markdown(comparison: &Comparison) -> String {
     ComparisonOutcome::from(comparison).to_markdown()
 }
 
 /// Returns the comparison as a page.
-#[must_use]
 pub fn to_html(comparison: &Comparison) -> String {
     ComparisonOutcome::from(comparison).to_html()
 }

@@ -81,7 +81,6 @@ pub struct MeasureRow {
 
 impl Comparison {
     /// Returns the exit code of `rehearse compare`.
-    #[must_use]
     pub fn exit_code(&self) -> u8 {
         ComparisonOutcome::from(self).exit() as u8
     }
@@ -91,7 +90,6 @@ impl Comparison {
 ///
 /// # Panics
 /// If there is no side.
-#[must_use]
 pub fn compare(sides: &[ComparisonSide], tolerances: &Tolerances) -> Comparison {
     Comparison::from(&ComparisonOutcome::of(sides, tolerances, Gate::All))
 }
@@ -124,7 +122,6 @@ impl ComparisonOutcome {
     ///
     /// # Panics
     /// If there is no side.
-    #[must_use]
     pub fn of(sides: &[ComparisonSide], tolerances: &Tolerances, gate: Gate) -> Self {
         let mut names = BTreeSet::from_iter(sides.iter().flat_map(|side| side.runs.keys()));
         names.retain(|name| *name != crate::inventory::WITHOUT_RUN);

@@ -82,9 +82,6 @@ pub enum SideError {
 impl ComparisonSide {
     /// Reads the folder of a run, a folder with such folders, a `result.json`, or the output of
     /// `rehearse run --format json`.
-    ///
-    /// # Errors
-    /// [`SideError`].
     pub fn read(path: &Path) -> Result<Self, SideError> {
         let runs = if path.is_dir() {
             read_folder(path)?
@@ -119,7 +116,6 @@ impl ComparisonSide {
     }
 
     /// Returns the engines and architectures of all runs in one line.
-    #[must_use]
     pub fn ground(&self) -> String {
         let all: BTreeSet<String> = self
             .reports()
@@ -137,7 +133,6 @@ impl ComparisonSide {
     }
 
     /// Returns whether any of its runs was simulated.
-    #[must_use]
     pub fn is_simulated(&self) -> bool {
         self.reports().any(|report| report.engine.simulated)
     }

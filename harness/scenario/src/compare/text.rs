@@ -16,7 +16,6 @@ const SHOWN: [(Kind, &str); 4] = [
 
 impl ComparisonOutcome {
     /// Returns the text for a terminal. What is accepted or was not compared is only counted.
-    #[must_use]
     pub fn to_text(&self) -> String {
         let mut lines = self.common_lines();
         if let count @ 1.. = self.not_compared().count() {
@@ -27,7 +26,6 @@ impl ComparisonOutcome {
     }
 
     /// Returns the text for `--verbose`.
-    #[must_use]
     pub fn to_detailed_text(&self) -> String {
         let mut lines = self.common_lines();
         for row in self.timer_rows() {
@@ -90,7 +88,6 @@ impl ComparisonOutcome {
     }
 
     /// Returns Markdown for the summary of a build.
-    #[must_use]
     pub fn to_markdown(&self) -> String {
         let mut text = format!("### {}\n\n", markdown(&self.headline()));
         for line in self.broken_rule_lines() {

@@ -72,9 +72,6 @@ impl Default for Tolerances {
 
 impl Tolerances {
     /// Adds a tolerance, e.g. `leaderless_ms=1.5`. The slack of a ratio does not change.
-    ///
-    /// # Errors
-    /// [`ToleranceError`].
     pub fn add(&mut self, text: &str) -> Result<(), ToleranceError> {
         let invalid = || ToleranceError {
             text: text.to_owned(),
@@ -143,7 +140,6 @@ impl Tolerances {
     }
 
     /// Returns the tolerance of a measurement.
-    #[must_use]
     pub fn of(&self, measure: &str) -> Tolerance {
         let patterns = self.0.iter().rev();
         let mut matching =
@@ -221,7 +217,6 @@ impl Tolerance {
     }
 
     /// Returns a message if two values differ too much; `None` if not.
-    #[must_use]
     pub fn broken_by(self, value: f64, other: f64) -> Option<String> {
         match self {
             Self::Free => None,

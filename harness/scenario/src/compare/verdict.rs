@@ -18,7 +18,6 @@ pub enum Gate {
 
 impl ComparisonOutcome {
     /// Returns the result. The headline, the page, the exit code and the library all show this value.
-    #[must_use]
     pub fn verdict(&self) -> Verdict {
         let mut verdicts = Vec::new();
         for verdict in self.scenarios.iter().flat_map(|row| &row.verdicts) {
@@ -54,7 +53,6 @@ impl ComparisonOutcome {
     }
 
     /// Returns how the command ends.
-    #[must_use]
     pub fn exit(&self) -> Exit {
         self.verdict().exit_with_findings()
     }

@@ -150,7 +150,6 @@ pub(crate) struct FaultWord {
 }
 
 /// A fault of either table. Runs and journals use this type, and store its name.
-#[doc(hidden)]
 #[derive(Clone, Copy)]
 pub struct AnyFault(pub(crate) &'static FaultWord);
 

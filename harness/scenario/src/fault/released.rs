@@ -9,38 +9,32 @@ use super::{AnyFault, Fault};
 
 impl Fault {
     /// Returns its name, e.g. `kill`.
-    #[must_use]
     pub fn name(self) -> &'static str {
         AnyFault::from(self).0.name
     }
 
     /// Returns what it does, in one line.
-    #[must_use]
     pub fn about(self) -> &'static str {
         AnyFault::from(self).0.about
     }
 
     /// Returns the fault with this name.
-    #[must_use]
     pub fn named(name: &str) -> Option<Self> {
         AnyFault::named(name)?.released()
     }
 
     /// Returns the capability that the target must have; `None` if the HTTP API is enough.
-    #[must_use]
     pub fn needs(self) -> Option<Capability> {
         AnyFault::from(self).needs().first()?.released()
     }
 
     /// Returns whether it affects the agent's network. Healing one such fault removes all of them from the
     /// agent.
-    #[must_use]
     pub fn is_of_network(self) -> bool {
         AnyFault::from(self).is_of_network()
     }
 
     /// Returns whether the agent's process may not be running while the fault is active.
-    #[must_use]
     pub fn takes_down(self) -> bool {
         AnyFault::from(self).0.takes_down
     }

@@ -30,7 +30,6 @@ pub struct HttpCheck {
 
 impl HttpCheck {
     /// Returns a `GET` request.
-    #[must_use]
     pub fn get(path: &str) -> Self {
         Self {
             tls: false,

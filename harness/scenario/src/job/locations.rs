@@ -65,7 +65,6 @@ impl GroupLines {
 
 impl JobSettingLocations {
     /// Reads a job's file. `place` returns the place of a line, which starts at 1.
-    #[must_use]
     pub fn read(file: &str, content: &ParsedJobFile, place: &dyn Fn(usize) -> String) -> Self {
         let text = &content.prepared.text;
         let outline = JobSourceMap::read(file, text, content.blocks(), place);

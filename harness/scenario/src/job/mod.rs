@@ -52,7 +52,6 @@ pub struct OwnService {
 impl OwnService {
     /// Returns the name of a measurement of this service in the report, because there may be several
     /// services.
-    #[must_use]
     pub fn measure_name(&self, name: &str) -> String {
         let label = if self.name == self.job {
             self.job.clone()
@@ -204,7 +203,6 @@ impl ScenarioJob {
     /// Reads the details of a job in the API's format. `stand_ins` are the tasks that are replaced by the
     /// built-in workload. `next` is the version that a rollout uses; by default, only the job's metadata
     /// changes. A group whose `update` or checks differ in `next` gets new allocations.
-    #[must_use]
     pub fn new(job: Value, mut next: Option<Value>, stand_ins: &[String], clients: usize) -> Self {
         if let Some(next) = &mut next {
             forced_replacement::replace_changed_groups(&job, next);
@@ -246,7 +244,6 @@ impl ScenarioJob {
     }
 
     /// Adds the places of its settings, and of those of its next version.
-    #[must_use]
     pub fn with_lines(mut self, first: JobSettingLocations, next: JobSettingLocations) -> Self {
         self.first.lines = first;
         if let Some(version) = &mut self.next {
@@ -256,7 +253,6 @@ impl ScenarioJob {
     }
 
     /// Returns whether it runs until it is stopped, so that its services can be watched.
-    #[must_use]
     pub fn is_service(&self) -> bool {
         matches!(self.kind, JobKind::Service | JobKind::System)
     }
@@ -333,7 +329,6 @@ impl ScenarioJob {
     }
 
     /// Records the groups of a system job that run on only one client.
-    #[doc(hidden)]
     pub fn set_groups_on_one_client(&mut self, groups: Vec<String>) {
         self.on_one_client = groups;
     }

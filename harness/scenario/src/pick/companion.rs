@@ -14,7 +14,6 @@ use super::{AgentSelector, INTERVAL, LEADER_WITHIN, PickError, choose_some, firs
 
 const BESIDE: &str = "consul:beside:";
 
-#[doc(hidden)]
 #[derive(Clone, Copy)]
 pub enum CompanionPick<'a> {
     Leader,

@@ -16,7 +16,6 @@ use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_nomad::target::Capability;
 use serde::{Deserialize, Serialize};
 
-#[doc(hidden)]
 pub use self::companion::CompanionPick;
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword, KeywordArguments};
 use crate::lists::{joined, quoted};
@@ -197,7 +196,6 @@ impl AgentSelector {
     }
 
     /// Returns whether it may choose an agent with this role, as far as that is known before the run.
-    #[doc(hidden)]
     pub fn may_choose(&self, role: Role) -> bool {
         match self {
             Self::Any(own) | Self::All(own) => *own == role,
@@ -220,7 +218,6 @@ impl AgentSelector {
     ///
     /// # Panics
     /// If the word is unknown. The parser makes sure that this cannot happen.
-    #[must_use]
     pub fn of((word, args): (&str, &KeywordArguments)) -> Self {
         if word == BY_NAME {
             let names = args.texts("names").into_values().map(AgentName);
@@ -284,9 +281,6 @@ const INTERVAL: Duration = Duration::from_millis(50);
 
 impl AgentSelector {
     /// Chooses among these agents.
-    ///
-    /// # Errors
-    /// [`PickError`].
     pub async fn choose(
         &self,
         agents: &AgentDirectory,

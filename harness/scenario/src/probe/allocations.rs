@@ -116,7 +116,6 @@ pub(super) fn write_description(
 }
 
 /// Returns how many allocations are in each state.
-#[must_use]
 pub fn in_words(allocations: &[AllocStub]) -> String {
     if allocations.is_empty() {
         return "no allocation".to_owned();

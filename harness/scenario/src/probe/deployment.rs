@@ -64,7 +64,6 @@ pub(crate) fn judge(deployment: &Deployment, wanted: &str) -> PollOutcome<String
 }
 
 /// Returns a description of a deployment's state and counts.
-#[must_use]
 pub fn in_words(deployment: &Deployment) -> String {
     let groups = deployment.task_groups.iter().map(|(name, group)| {
         format!(

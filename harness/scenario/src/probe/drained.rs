@@ -56,7 +56,6 @@ pub async fn look(agents: &AgentDirectory, wanted: usize) -> PollOutcome<String>
 }
 
 /// Like [`look`], for the node with this name, or for all.
-#[doc(hidden)]
 pub async fn look_at(
     agents: &AgentDirectory,
     name: Option<&str>,

@@ -45,18 +45,12 @@ pub enum GetError {
 }
 
 /// Returns the body of `http://IP:PORT/`.
-///
-/// # Errors
-/// [`GetError`].
 pub async fn get(at: (Ipv4Addr, u16), within: Duration) -> Result<String, GetError> {
     TaskPort { at, relay: None }.get(within).await
 }
 
 /// Checks a service of the user like its own health check does. With a path, sends an HTTP request and
 /// accepts every status below 400. Without one, only checks that the port is open. Returns the body.
-///
-/// # Errors
-/// [`GetError`].
 pub async fn check_health(
     at: (Ipv4Addr, u16),
     path: Option<&str>,

@@ -15,7 +15,6 @@ pub(crate) mod consul_services;
 pub mod deployment;
 pub mod drained;
 pub(crate) mod evidence;
-#[doc(hidden)]
 pub mod health;
 pub mod http;
 pub mod leader;
@@ -53,7 +52,6 @@ use crate::step::{StepContext, fresh};
 
 pub(crate) use self::added::{ADDED_PROBES, AnyProbe, Probe};
 pub(crate) use self::allocations::evaluation_details;
-#[doc(hidden)]
 pub use self::settled::wait_until_whole;
 pub use crate::job::http_check::HttpCheck;
 
@@ -100,7 +98,6 @@ macro_rules! probes {
             }
 
             /// Returns the job that the condition is about, if any.
-            #[must_use]
             pub fn job(&self) -> Option<&str> {
                 match self {
                     $($(Self::$name { $job, .. } => Some($job),)?)+
@@ -448,7 +445,6 @@ impl Probe for Condition {
 }
 
 /// Returns the name, the description and the arguments of each probe.
-#[doc(hidden)]
 pub fn probe_words() -> impl Iterator<Item = Keyword<()>> + Clone {
     let added = ADDED_PROBES.iter().map(Keyword::syntax);
     PROBES.iter().map(Keyword::syntax).chain(added)

@@ -273,7 +273,6 @@ pub(crate) async fn ask_all(
 }
 
 /// Finds a running instance of a job, on the clients among `agents`, that accepts connections at this port.
-#[doc(hidden)]
 pub async fn open_port(
     agents: &AgentDirectory,
     job: &str,

@@ -195,7 +195,6 @@ impl VersionedAllocation {
 }
 
 /// Returns the value of a key in an instance's answer, which is a JSON object.
-#[must_use]
 pub fn said(body: &str, key: &str) -> Option<String> {
     let answer: Value = serde_json::from_str(body).ok()?;
     match answer.get(key)? {

@@ -4,7 +4,6 @@
 use serde::Serialize;
 
 /// Returns one or several reports as indented JSON with a newline at the end.
-#[must_use]
 pub fn to_json<T: Serialize + ?Sized>(report: &T) -> String {
     let mut text =
         serde_json::to_string_pretty(report).expect("a report is plain data with text keys");

@@ -21,7 +21,6 @@ pub(crate) struct JunitCase<'r> {
 }
 
 /// Returns a test suite with a test case for each report.
-#[must_use]
 pub fn junit_suite(reports: &[FullReport]) -> String {
     let mut cases = Vec::new();
     let is_app = reports.iter().any(FullReport::starts_jobs);

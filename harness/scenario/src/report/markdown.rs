@@ -6,7 +6,6 @@ use super::text::{failed_step, format_limits, format_number};
 use super::{FullReport, Verdict, outages};
 
 /// Returns a table of the runs, and a table with the measurements of each. The table of `job test` comes first.
-#[must_use]
 pub fn markdown_summary(reports: &[FullReport], job_table: Option<&str>) -> String {
     let mut text = String::new();
     if reports.iter().any(|report| report.engine.simulated) {

@@ -31,20 +31,15 @@ use serde::{Deserialize, Serialize};
 
 use crate::scenario::{RealIncident, Scenario};
 
-#[doc(hidden)]
 pub use full::{FullReport, distinct};
-#[doc(hidden)]
 pub use html::{JobTableHtml, index_page, run_page};
 pub use json::to_json;
-#[doc(hidden)]
 pub use junit::junit_suite;
-#[doc(hidden)]
 pub use markdown::markdown_summary;
 pub use rehearse_nomad::inventory::{
     AgentReport, Answer, Configuration, Configured, NotRead, ranges,
 };
 pub use text::live_line;
-#[doc(hidden)]
 pub use text::terminal_summary;
 pub use verdict::Verdict;
 
@@ -238,7 +233,6 @@ impl Report {
     }
 
     /// Returns the agents' architecture, e.g. `s390x (emulated)`; an empty text if it is not known.
-    #[must_use]
     pub fn arch_label(&self) -> String {
         let mut labels = BTreeSet::new();
         for agent in &self.agents {
@@ -253,7 +247,6 @@ impl Report {
     }
 
     /// Returns whether any agent was emulated.
-    #[must_use]
     pub fn is_emulated(&self) -> bool {
         self.agents.iter().any(|agent| agent.emulated)
     }

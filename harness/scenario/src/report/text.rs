@@ -17,7 +17,6 @@ use crate::accept::Acceptance;
 /// Returns the line for an event during a run; `None` if the event is only written to the run's folder. Each
 /// line contains the engine. If some of the `agents` are emulated, it also contains the architecture of the
 /// event's agent.
-#[must_use]
 pub fn live_line(
     engine: &EngineInfo,
     agents: &[AgentInfo],

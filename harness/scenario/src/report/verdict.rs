@@ -23,7 +23,6 @@ pub enum Verdict {
 
 impl Verdict {
     /// Returns the word for it, e.g. `passed`.
-    #[must_use]
     pub fn word(self) -> &'static str {
         match self {
             Self::Passed => "passed",
@@ -34,19 +33,16 @@ impl Verdict {
     }
 
     /// Returns the result of everything that the user has asked for: the worst one. Without any, nothing is proved.
-    #[must_use]
     pub fn combine(verdicts: impl IntoIterator<Item = Self>) -> Self {
         verdicts.into_iter().max().unwrap_or(Self::Inconclusive)
     }
 
     /// Returns the exit code of a command with this result.
-    #[must_use]
     pub fn exit_code(self) -> u8 {
         Exit::from(self) as u8
     }
 
     /// Returns the exit code of `compare` or `lint` with this result. They have their own code for what is wrong.
-    #[must_use]
     pub fn exit_with_findings(self) -> Exit {
         match self {
             Self::Failed => Exit::Findings,

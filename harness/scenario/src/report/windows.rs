@@ -28,7 +28,6 @@ pub struct Leaderless {
 }
 
 /// Returns the faults of a run, the oldest first.
-#[must_use]
 pub fn fault_windows(timeline: &Timeline, end_ms: f64) -> Vec<FaultWindow> {
     let mut windows: Vec<(FaultWindow, bool)> = Vec::new();
     for event in &timeline.events {
@@ -60,7 +59,6 @@ pub fn fault_windows(timeline: &Timeline, end_ms: f64) -> Vec<FaultWindow> {
 
 /// Returns the periods without a leader, the oldest first. They are as exact as the intervals at which the
 /// runner asked the servers.
-#[must_use]
 pub fn leaderless(timeline: &Timeline) -> Vec<Leaderless> {
     let mut leaderships: Vec<&AgentStatePeriod> = timeline
         .stretches

@@ -45,9 +45,6 @@ fn add_error(report: &mut FullReport, error: &ReportFolderError) {
 impl ReportFolder {
     /// Creates `<parent>/<scenario>-<id>` with a unique ID. This is done before the run, so that a folder
     /// that cannot be written to is reported early.
-    ///
-    /// # Errors
-    /// [`ReportFolderError`].
     pub fn create(parent: &Path, scenario: &str) -> Result<Self, ReportFolderError> {
         let id = uuid::Uuid::new_v4().simple().to_string();
         let name = format!("{scenario}-{}", &id[..6]);
@@ -65,9 +62,6 @@ impl ReportFolder {
     }
 
     /// Checks whether folders of runs can be created in a folder, and whether it has space for their files.
-    ///
-    /// # Errors
-    /// [`ReportFolderError`].
     pub fn try_out(parent: &Path) -> Result<(), ReportFolderError> {
         let name = format!(".trial-{}", uuid::Uuid::new_v4().simple());
         let path = parent.join(name);
@@ -81,7 +75,6 @@ impl ReportFolder {
     }
 
     /// Sets the command that repeats the run, for the report.
-    #[must_use]
     pub fn with_repeat_command(self, command: String) -> Self {
         let again = Some(command);
         Self { again, ..self }
@@ -89,15 +82,12 @@ impl ReportFolder {
 
     /// Sets a note about the runs that the cluster had before, and the command that also repeats them. The report gets
     /// both if the run does not pass.
-    #[doc(hidden)]
-    #[must_use]
     pub fn after_other_runs(self, note: String, again: Option<String>) -> Self {
         let earlier = Some(EarlierRuns { note, again });
         Self { earlier, ..self }
     }
 
     /// Returns the path.
-    #[must_use]
     pub fn path(&self) -> &Path {
         &self.path
     }

@@ -9,8 +9,6 @@ use crate::step::Step;
 
 impl Scenario {
     /// Returns the values that its steps write to Nomad's variables and to Vault.
-    #[doc(hidden)]
-    #[must_use]
     pub fn secrets(&self) -> RunSecrets {
         let mut secrets = RunSecrets::default();
         let (mut names, mut has_values) = (vec![self.name.clone()], false);

@@ -22,13 +22,11 @@ pub struct HostProblems {
 
 impl HostProblems {
     /// Returns a machine without any problem.
-    #[must_use]
     pub fn calm() -> Self {
         Self::default()
     }
 
     /// Returns a machine that is just too busy.
-    #[must_use]
     pub fn busy() -> Self {
         Self {
             busy: Some(strain::busy_message(strain::LIMIT)),
@@ -48,7 +46,6 @@ pub struct BusyWatch(LoadMeter);
 
 impl BusyWatch {
     /// Starts to measure.
-    #[must_use]
     pub fn start(test: &super::TestInputs) -> Self {
         Self(match test.load.clone() {
             Some(load) => LoadMeter::Given(load, None),

@@ -54,25 +54,16 @@ use crate::step::{ActiveFaults, Step, StepContext, heal_all, last_check};
 use crate::workload::StopReason;
 
 pub use crate::files::{PAGE, ReportFolderError, write_whole};
-#[doc(hidden)]
 pub use crate::job_test::diagnosis::SUSPECTED;
-#[doc(hidden)]
 pub use crate::step::inputs::UserAgentConfig;
-#[doc(hidden)]
 pub use crate::step::upgrade_check::PROGRESS;
-#[doc(hidden)]
 pub use explain::explain_start;
 pub use folder::ReportFolder;
-#[doc(hidden)]
 pub use inject::inject_and_keep;
-#[doc(hidden)]
 pub use machine::{BusyWatch, HostProblems};
-#[doc(hidden)]
 pub use recording::RunRecording;
-#[doc(hidden)]
 pub use request::{RunRequest, TestInputs};
 pub use undo::UndoScope;
-#[doc(hidden)]
 pub use undo::{UndoOutcome, machine_faults_by_hand, undo_except, undo_jobs, undo_leftovers};
 
 use machine::LoadMeter;
@@ -102,7 +93,6 @@ pub struct Options {
 
 impl Options {
     /// Returns options with this seed, without files and interruption.
-    #[must_use]
     pub fn with_seed(seed: u64) -> Self {
         Self {
             seed,
@@ -123,14 +113,12 @@ pub async fn run(scenario: &Scenario, target: &dyn Target, options: Options) -> 
 }
 
 /// Like [`run`], with everything that a run can be given.
-#[doc(hidden)]
 pub async fn run_with(scenario: &Scenario, target: &dyn Target, request: RunRequest) -> FullReport {
     // This future is too large to be copied on the stack of a test.
     spent::accounted(Box::pin(play(scenario, target, request))).await
 }
 
 /// Writes the report of a scenario that cannot run on this cluster, or on the one that it would get.
-#[doc(hidden)]
 pub async fn skip(
     scenario: &Scenario,
     target: Option<&dyn Target>,
@@ -161,7 +149,6 @@ pub async fn skip(
 }
 
 /// Writes an inventory into a report directory, as a report without steps.
-#[doc(hidden)]
 pub async fn store_inventory(
     inventory: Inventory,
     reports: &Path,
@@ -197,7 +184,6 @@ async fn add_inventory(report: &mut FullReport, taken: Option<Inventory>, target
 }
 
 /// Waits until a cluster is as healthy as it must be before the first step. This only reads.
-#[doc(hidden)]
 pub async fn wait_until_healthy(
     target: &dyn Target,
 ) -> Result<(), rehearse_nomad::poll::PollError> {

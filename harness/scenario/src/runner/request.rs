@@ -22,7 +22,6 @@ use crate::report::{FullReport, notes};
 use crate::step::inputs::{StepInputs, UserAgentConfig};
 
 /// How to run a scenario. The first fields are those of [`Options`].
-#[doc(hidden)]
 pub struct RunRequest {
     pub seed: u64,
     pub folder: Option<ReportFolder>,

@@ -94,16 +94,11 @@ const SCRIPTS: &[(&str, &str)] = embedded!["scenarios", ".scenario.hcl":
 ];
 
 /// The name that selects [`APP_SCENARIOS`].
-#[doc(hidden)]
 pub const APP: &str = "app";
-#[doc(hidden)]
 pub const JOB_START: &str = "job-start";
-#[doc(hidden)]
 pub const JOB_RESTART: &str = "job-restart";
-#[doc(hidden)]
 pub const JOB_TEMPLATE: &str = "job-template";
 /// What tests an application, in this order.
-#[doc(hidden)]
 pub const APP_SCENARIOS: [&str; 7] = [
     JOB_START,
     "job-rollout",
@@ -201,7 +196,6 @@ pub(super) fn find_job(name: &str) -> Option<&'static str> {
 
 /// Returns whether a step submits a built-in job, and not a file with the same name. Only the values of its variables
 /// may differ, and those stand before the job.
-#[must_use]
 pub fn is_built_in_job(name: &str, hcl: &str) -> bool {
     let job_block = find_job(name).and_then(|text| text.split_once("\njob \""));
     job_block.is_some_and(|(_, block)| hcl.contains(block))
@@ -249,9 +243,6 @@ pub enum LibraryError {
 
 impl ScenarioSource {
     /// Reads a script's file.
-    ///
-    /// # Errors
-    /// [`LibraryError::Read`].
     pub fn at(path: &Path) -> Result<Self, LibraryError> {
         let text = rehearse_hcl::source::read_text(path).map_err(|source| LibraryError::Read {
             path: path.to_owned(),
@@ -302,7 +293,6 @@ impl Listed {
 }
 
 /// Returns the built-in scripts, without those that only show a bug or only test the user's jobs.
-#[must_use]
 pub fn built_in_scripts() -> Vec<ScenarioSource> {
     as_scripts(&[SCRIPTS, CHANCE_SCRIPTS].concat())
 }
@@ -322,7 +312,6 @@ fn as_scripts(all: &[(&str, &str)]) -> Vec<ScenarioSource> {
 ///
 /// # Panics
 /// If one of them is invalid. The tests make sure that this cannot happen.
-#[must_use]
 pub fn built_in() -> Vec<Scenario> {
     built_in_scripts()
         .into_iter()
@@ -335,16 +324,11 @@ pub fn built_in() -> Vec<Scenario> {
 
 /// Returns the built-in scripts outside of `bugs` and those in a folder, sorted by name. The folder may not exist. A
 /// script in the folder replaces a built-in one with the same name.
-///
-/// # Errors
-/// [`LibraryError::Read`].
 pub fn scripts(folder: &Path) -> Result<Vec<ScenarioSource>, LibraryError> {
     list(folder)?.iter().map(Listed::read).collect()
 }
 
 /// Returns the scenarios of those [`scripts`] that can be read and have no problem.
-#[doc(hidden)]
-#[must_use]
 pub fn valid(folder: &Path) -> Vec<Scenario> {
     let all = list(folder).unwrap_or_else(|_| listed_built_in());
     let scripts = all.iter().filter_map(|listed| listed.read().ok());
@@ -384,7 +368,6 @@ fn list(folder: &Path) -> Result<Vec<Listed>, LibraryError> {
 }
 
 /// Returns lines that name the scenarios which are left out if a folder is read to this depth.
-#[must_use]
 pub fn left_out(folder: &Path, depth: ListingDepth) -> Vec<String> {
     listing::left_out(folder, |path| {
         let name = path.to_string_lossy();

@@ -29,13 +29,11 @@ use serde::{Deserialize, Serialize};
 
 use crate::step::{ExactCluster, Step, all_steps};
 
-#[doc(hidden)]
 pub use crate::need::ClusterNeed;
 pub use duration::{parse as duration, parse_or_seconds as duration_or_seconds};
 pub use format::format;
 pub use incident::{OUTAGES, RealIncident};
 pub(crate) use job_file::job_id;
-#[doc(hidden)]
 pub use library::{
     APP, APP_SCENARIOS, JOB_RESTART, JOB_START, JOB_TEMPLATE, is_built_in_job, left_out,
     script_names, valid,
@@ -45,7 +43,6 @@ pub use library::{
 };
 pub use problem::{ScenarioProblem, ScriptError};
 pub use reference::reference;
-#[doc(hidden)]
 pub use script::ParsedScript;
 pub use script::read;
 pub use variables::ScenarioVariable;
@@ -101,7 +98,6 @@ pub(crate) fn agents_per_region(target: &dyn Target, role: Role) -> usize {
 
 impl Scenario {
     /// Returns a scenario without steps, for three servers and three clients.
-    #[must_use]
     pub fn new(name: impl Into<String>, description: impl Into<String>) -> Self {
         Self {
             name: name.into(),
@@ -119,14 +115,12 @@ impl Scenario {
     }
 
     /// Adds a step.
-    #[must_use]
     pub fn then(mut self, step: Step) -> Self {
         self.steps.push(step);
         self
     }
 
     /// Returns all capabilities that the scenario needs.
-    #[must_use]
     pub fn needs(&self) -> BTreeSet<Capability> {
         let of_steps = self.steps.iter().flat_map(Step::needs);
         let further = self.regions.get(1).map(|_| Capability::Federation);
@@ -135,7 +129,6 @@ impl Scenario {
     }
 
     /// Like [`Scenario::needs`], with what [`Capability`] has no variant for.
-    #[doc(hidden)]
     pub fn all_needs(&self) -> Vec<ClusterNeed> {
         let mut all: Vec<ClusterNeed> = self.needs().into_iter().map(ClusterNeed::from).collect();
         for need in self.steps.iter().flat_map(Step::all_needs) {
@@ -147,7 +140,6 @@ impl Scenario {
     }
 
     /// Returns what its step `cluster` asks for.
-    #[must_use]
     pub fn exact_cluster(&self) -> ExactCluster {
         match self.steps.first() {
             Some(Step::Cluster(wanted)) => wanted.clone(),
@@ -177,8 +169,6 @@ impl Scenario {
     }
 
     /// Returns the first command that it would run on this machine.
-    #[doc(hidden)]
-    #[must_use]
     pub fn first_command(&self) -> Option<&str> {
         self.all_steps().into_iter().find_map(|step| match step {
             Step::Check { command, .. } => Some(command.as_str()),
@@ -187,15 +177,12 @@ impl Scenario {
     }
 
     /// Returns all steps in their order, including those inside others.
-    #[doc(hidden)]
-    #[must_use]
     pub fn all_steps(&self) -> Vec<&Step> {
         all_steps(&self.steps).collect()
     }
 
     /// Returns the size of the agents' data if the user does not choose one. Scenarios that fill it need a
     /// fixed size.
-    #[must_use]
     pub fn data_size(&self) -> Option<DataSize> {
         self.needs()
             .contains(&Capability::Fill)
@@ -203,7 +190,6 @@ impl Scenario {
     }
 
     /// Returns why simulated agents cannot run the scenario, if one of its jobs needs something that they lack.
-    #[must_use]
     pub fn not_simulated(&self) -> Option<String> {
         let (job, what) = job_file::first_not_simulated(&self.steps)?;
         Some(format!(
@@ -213,8 +199,6 @@ impl Scenario {
     }
 
     /// Returns whether a version of Nomad meets its `needs`. A pre-release counts as the release that it leads to.
-    #[doc(hidden)]
-    #[must_use]
     pub fn runs_on(&self, version: &Version) -> bool {
         let release = Version::new(version.major, version.minor, version.patch);
         self.nomad
@@ -223,7 +207,6 @@ impl Scenario {
     }
 
     /// Returns why the scenario cannot run on a target; `None` if it can.
-    #[must_use]
     pub fn missing_on(&self, target: &dyn Target) -> Option<String> {
         let mut absent = self.all_needs();
         absent.retain(|need| !need.is_met_by(target));

@@ -21,7 +21,6 @@ pub struct ScenarioProblem {
 
 impl ScenarioProblem {
     /// Creates a problem at the beginning of a span of the text.
-    #[doc(hidden)]
     pub fn at(
         file: &str,
         text: &str,
@@ -40,8 +39,6 @@ impl ScenarioProblem {
     }
 
     /// Converts an error of the HCL parser.
-    #[doc(hidden)]
-    #[must_use]
     pub fn syntax(file: &str, error: SyntaxError) -> Self {
         Self {
             file: file.to_owned(),

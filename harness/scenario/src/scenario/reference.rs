@@ -118,7 +118,6 @@ const TOPICS: &[Topic] = &[
 ];
 
 /// Returns the reference in Markdown.
-#[must_use]
 pub fn reference() -> String {
     let mut text = String::new();
     write_index(&mut text);

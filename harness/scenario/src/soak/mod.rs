@@ -89,24 +89,19 @@ const LONG_EVERY: u32 = 3;
 const LOSS_SECONDS: u64 = 40;
 
 /// The longest time of a soak test. Its script takes about 180 kB for each hour.
-#[doc(hidden)]
 pub const LASTING_MAX: Duration = Duration::from_secs(10_000 * 3600);
 
 /// Returns the name of a soak test.
-#[must_use]
 pub fn name(seed: u64) -> String {
     format!("soak-{seed}")
 }
 
 /// Returns the names of all faults that soak tests use.
-#[must_use]
 pub fn faults() -> BTreeSet<&'static str> {
     FAULT_CHOICES.iter().map(|choice| choice.fault).collect()
 }
 
 /// Returns the names of the faults that can make Nomad lose a client.
-#[doc(hidden)]
-#[must_use]
 pub fn long_faults() -> Vec<&'static str> {
     let choices = FAULT_CHOICES.iter();
     let silencing = choices.filter(|choice| choice.affects_clients && !needs_a_leader(**choice));
@@ -114,15 +109,12 @@ pub fn long_faults() -> Vec<&'static str> {
 }
 
 /// Returns the script of a soak test; `None` if all faults are excluded.
-#[must_use]
 pub fn script(plan: &SoakPlan) -> Option<String> {
     script_with(plan, &[])
 }
 
 /// Like [`script`], but some faults last until Nomad has replaced the allocations of a client. Returns `None` if all
 /// [`long_faults`] are excluded.
-#[doc(hidden)]
-#[must_use]
 pub fn script_with_long_faults(plan: &SoakPlan) -> Option<String> {
     let mut long = long_faults();
     long.retain(|fault| !plan.without.contains(*fault));

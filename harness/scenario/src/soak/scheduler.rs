@@ -91,13 +91,11 @@ enum Action {
 }
 
 /// Returns the names of the faults that it uses.
-#[must_use]
 pub fn faults() -> BTreeSet<&'static str> {
     FAULTS.iter().map(|(fault, _)| *fault).collect()
 }
 
 /// Returns the script; `None` if all faults are excluded. A longer one begins with the same steps.
-#[must_use]
 pub fn script(plan: &SoakPlan) -> Option<String> {
     let mut faults = FAULTS.to_vec();
     faults.retain(|(fault, _)| !plan.without.contains(*fault));

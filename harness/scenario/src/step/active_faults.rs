@@ -212,7 +212,6 @@ impl ActiveFaults {
     }
 
     /// Returns the agents with an active fault.
-    #[must_use]
     pub fn touched(&self) -> BTreeSet<AgentName> {
         &self.agents_with(|_| true) | &self.removed()
     }
@@ -226,7 +225,6 @@ impl ActiveFaults {
 
     /// Returns which of these agents have an active fault that affects them as a group. A partition with all
     /// of these agents on one side does not separate them, so it does not count.
-    #[must_use]
     pub fn touched_of(&self, agents: &BTreeSet<AgentName>) -> BTreeSet<AgentName> {
         let all_partitioned =
             agents.is_subset(&self.agents_with(|fault| fault == Fault::Partition));
@@ -236,13 +234,11 @@ impl ActiveFaults {
     }
 
     /// Returns all agents that had a fault at any time.
-    #[must_use]
     pub fn ever_touched(&self) -> BTreeSet<AgentName> {
         lock(&self.ever_affected).clone()
     }
 
     /// Returns the agents whose process may not be running because of a fault.
-    #[must_use]
     pub fn may_be_down(&self) -> BTreeSet<AgentName> {
         &self.agents_with(|fault| fault.0.takes_down) | &self.removed()
     }

@@ -6,14 +6,12 @@ use super::ApiCallStep;
 
 impl ApiCallStep {
     /// Returns the parts of the path after `/v1/`, without the query.
-    #[doc(hidden)]
     pub fn segments(&self) -> Vec<&str> {
         let path = self.path.split('?').next().unwrap_or_default();
         path.split('/').skip(2).collect()
     }
 
     /// Returns the value of a parameter of the query.
-    #[doc(hidden)]
     pub fn parameter(&self, name: &str) -> Option<&str> {
         let mut pairs = self.path.split_once('?')?.1.split('&');
         pairs.find_map(|pair| pair.strip_prefix(name)?.strip_prefix('='))

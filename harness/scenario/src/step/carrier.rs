@@ -47,7 +47,6 @@ impl Step {
     }
 
     /// Returns the fault of a step `inject`.
-    #[doc(hidden)]
     pub fn injected(&self) -> Option<AnyFault> {
         match (self.plain(), self.plain().carried()) {
             (Self::Inject { fault, .. }, _) => Some((*fault).into()),
@@ -66,7 +65,6 @@ impl Step {
     }
 
     /// Returns the capabilities that the step needs.
-    #[must_use]
     pub fn needs(&self) -> Vec<Capability> {
         let all = self.all_needs().into_iter();
         all.filter_map(ClusterNeed::released).collect()
@@ -88,7 +86,6 @@ impl Step {
     }
 
     /// Returns the step's choice of agents, if it has one.
-    #[doc(hidden)]
     pub fn agents_mut(&mut self) -> Option<&mut AgentSelector> {
         match self {
             Self::With { inner, .. } => inner.agents_mut(),

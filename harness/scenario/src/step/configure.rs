@@ -97,8 +97,6 @@ pub(super) struct Configured {
 
 impl Step {
     /// Returns the keys of the agents' configuration that a step `configure` sets.
-    #[doc(hidden)]
-    #[must_use]
     pub fn configured_keys(&self) -> Vec<&str> {
         match self.carried() {
             Some(AddedStep::Configure(change)) => change.set.keys().map(String::as_str).collect(),
@@ -132,8 +130,6 @@ impl fmt::Display for Reconfiguration {
 
 impl Step {
     /// Returns whether it or a step inside leaves the cluster with other settings or servers.
-    #[doc(hidden)]
-    #[must_use]
     pub fn configures(&self) -> bool {
         matches!(
             self.carried(),

@@ -128,7 +128,6 @@ pub(super) struct SharedState {
 
 impl<'t> StepContext<'t> {
     /// Creates the state of a run without faults and workloads.
-    #[must_use]
     pub fn new(
         target: &'t dyn Target,
         recorder: TimelineRecorder,
@@ -169,13 +168,11 @@ impl<'t> StepContext<'t> {
     }
 
     /// Returns a copy that writes each change to a journal before it is made.
-    #[must_use]
     pub(crate) fn journaled(self, journal: Option<Arc<RunJournal>>) -> Self {
         Self { journal, ..self }
     }
 
     /// Returns a copy whose steps end when `cut` completes.
-    #[must_use]
     pub fn cut_by(&self, cut: Cut<'t>) -> Self {
         Self {
             cut,
@@ -185,7 +182,6 @@ impl<'t> StepContext<'t> {
 
     /// Returns a copy that injects no fault before `first` completes. The caller must make sure that `first`
     /// makes progress even if no step waits for it.
-    #[must_use]
     pub fn no_fault_before(&self, first: impl Future<Output = ()> + Send + 't) -> Self {
         Self {
             before_first_fault: first.boxed().shared(),
@@ -281,7 +277,6 @@ impl<'t> StepContext<'t> {
     }
 
     /// Returns a copy in which `each` is this agent.
-    #[must_use]
     pub(super) fn with_current_agent(&self, agent: &AgentName) -> Self {
         Self {
             each: Some(agent.clone()),
@@ -290,7 +285,6 @@ impl<'t> StepContext<'t> {
     }
 
     /// Returns a copy for a step with these options.
-    #[must_use]
     pub(super) fn with_options(&self, options: StepOptions) -> Self {
         Self {
             options,
@@ -299,7 +293,6 @@ impl<'t> StepContext<'t> {
     }
 
     /// Returns a copy for one of the cluster's regions.
-    #[must_use]
     pub(super) fn in_region(&self, region: &str) -> Self {
         let first = self.target.regions().first().copied() == Some(region);
         let further = (!first).then_some(region);
@@ -311,7 +304,6 @@ impl<'t> StepContext<'t> {
     }
 
     /// Returns a copy for the cluster's first region.
-    #[must_use]
     pub(super) fn in_first_region(&self) -> Self {
         Self {
             agents: self.everywhere().of_region(None),
@@ -331,7 +323,6 @@ impl<'t> StepContext<'t> {
     }
 
     /// Returns the agents of all regions.
-    #[must_use]
     pub fn everywhere(&self) -> AgentDirectory {
         AgentDirectory::of(self.target)
     }
@@ -358,7 +349,6 @@ impl<'t> StepContext<'t> {
     }
 
     /// Returns the agents without an active fault. Only these are expected to work.
-    #[must_use]
     pub fn untouched(&self) -> AgentDirectory {
         let names = self.agents.all().iter();
         let names = names.map(|entry| entry.info.name.clone()).collect();
@@ -405,9 +395,6 @@ impl<'t> StepContext<'t> {
     }
 
     /// Chooses agents among those without an active fault.
-    ///
-    /// # Errors
-    /// [`StepError`].
     pub(crate) async fn pick(&self, pick: &AgentSelector) -> Result<Vec<AgentName>, StepError> {
         let picked = self.pick_for_fault(pick).await?;
         match picked.iter().find(|name| self.target.agent(name).is_none()) {
@@ -483,7 +470,6 @@ impl<'t> StepContext<'t> {
     }
 
     /// Returns a time limit, adapted to the speed of the agents.
-    #[must_use]
     pub fn allowed(&self, limit: Duration) -> Duration {
         self.target.engine().slowness.allowed(limit)
     }
@@ -505,7 +491,6 @@ impl<'t> StepContext<'t> {
     }
 
     /// Returns all measurements so far, the oldest first.
-    #[must_use]
     pub fn measures(&self) -> Vec<Measure> {
         self.lock().measures.clone()
     }
@@ -516,7 +501,6 @@ impl<'t> StepContext<'t> {
     }
 
     /// Returns the version to which agents were upgraded, if any.
-    #[must_use]
     pub fn upgraded(&self) -> Option<Version> {
         self.lock().upgraded.clone()
     }
@@ -542,7 +526,6 @@ impl<'t> StepContext<'t> {
     }
 
     /// Returns the changes that cannot be undone.
-    #[must_use]
     pub fn permanent_changes(&self) -> Vec<String> {
         self.lock().permanent_changes.clone()
     }

@@ -133,8 +133,6 @@ impl Step {
     }
 
     /// Returns whether it or a step inside searches an agent's log, which must then have no lines of other runs.
-    #[doc(hidden)]
-    #[must_use]
     pub fn reads_logs(&self) -> bool {
         matches!(
             self.carried(),

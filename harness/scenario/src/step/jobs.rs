@@ -59,7 +59,6 @@ pub(crate) enum JobLifetime {
 
 impl StepContext<'_> {
     /// Returns the jobs that the run registered.
-    #[must_use]
     pub fn jobs(&self) -> Vec<JobToRemove> {
         self.run_jobs().into_iter().map(|job| job.left).collect()
     }

@@ -47,7 +47,6 @@ pub enum JournalChange {
 }
 
 /// Like [`JournalChange`], for any fault.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "did")]
 pub enum RunChange {
@@ -66,7 +65,6 @@ pub enum RunChange {
 }
 
 /// A line of the journal.
-#[doc(hidden)]
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct RunEntry {
     pub number: u64,
@@ -221,10 +219,6 @@ impl RunJournal {
 }
 
 /// Returns the changes that were not undone by runs whose processes ended, the newest first.
-///
-/// # Errors
-/// [`JournalError`].
-#[doc(hidden)]
 pub fn left_by_dead_runs(path: &Path) -> Result<Vec<RunEntry>, JournalError> {
     let left: Vec<RunEntry> = journal::look(path)?;
     // Only one run at a time can open the journal, so the newest entry shows which process has it open.

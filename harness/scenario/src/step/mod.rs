@@ -818,7 +818,6 @@ impl Step {
     }
 
     /// Returns the steps inside.
-    #[must_use]
     pub fn inner(&self) -> &[Step] {
         match self {
             Self::Parallel { steps }

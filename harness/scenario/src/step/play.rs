@@ -16,7 +16,6 @@ pub struct StepPosition {
 
 impl StepPosition {
     /// Returns the position of a scenario's step. `number` starts at 1.
-    #[must_use]
     pub fn new(number: usize, total: usize) -> Self {
         Self {
             path: number.to_string(),
@@ -104,9 +103,6 @@ impl Step {
     }
 
     /// Runs the step and records its result. Returns what was observed at the end.
-    ///
-    /// # Errors
-    /// [`StepError`].
     pub fn play<'a>(
         &'a self,
         context: &'a StepContext<'_>,

@@ -26,7 +26,6 @@ pub(super) const FORM: StepSyntax = StepSyntax {
 };
 
 /// Returns the name of a measurement that was made in a region.
-#[must_use]
 pub fn measure_in(region: Option<&str>, name: &str) -> String {
     match region {
         Some(region) => format!("{}_{name}", region.replace('-', "_")),

@@ -31,7 +31,6 @@ impl StepContext<'_> {
 
 impl Step {
     /// Returns the step with its times adapted to a time scale and to the speed of the agents.
-    #[must_use]
     pub fn in_time_of(&self, scale: TimeScale, slowness: EmulationSlowdown) -> Self {
         let mut step = self.clone();
         step.adapt(scale, scale, slowness);

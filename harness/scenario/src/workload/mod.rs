@@ -37,7 +37,6 @@ use crate::step::ActiveFaults;
 
 pub use load::HttpLoad;
 pub(crate) use load_result::{FailedRequest, LoadResults, ServiceLoadResult};
-#[doc(hidden)]
 pub use route::{RequestOrigin, route};
 pub use writer::JOB_PREFIX as WRITER_JOB_PREFIX;
 
@@ -278,7 +277,6 @@ pub struct RunningWorkload {
 
 impl Workload {
     /// Starts the workload on agents that are not emulated.
-    #[must_use]
     pub fn start(&self, agents: &AgentDirectory, recorder: &TimelineRecorder) -> RunningWorkload {
         self.start_in(WorkloadContext::new(agents, recorder))
     }

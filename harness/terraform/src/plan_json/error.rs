@@ -60,7 +60,6 @@ pub enum PlanJsonError {
 
 impl PlanJsonError {
     /// Returns a command that solves the problem.
-    #[must_use]
     pub fn hint(&self) -> Option<String> {
         let hint = match self {
             Self::Stored { path } if path == Path::new(STANDARD_INPUT) => {

@@ -125,7 +125,6 @@ fn top_keys(text: &str) -> BTreeMap<String, usize> {
 
 /// Returns files with values that Terraform does not read automatically, e.g.
 /// `terraform.tfvars.example`, with the names of the variables that each sets.
-#[must_use]
 pub fn examples(dir: &Path) -> Vec<(PathBuf, BTreeSet<String>)> {
     let automatic = automatic_files(dir);
     let files = std::fs::read_dir(dir).into_iter().flatten().flatten();

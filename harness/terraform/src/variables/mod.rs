@@ -141,7 +141,6 @@ impl RootVariables {
 
 /// Determines the values of a root module's variables and converts them to their types. Conditions may
 /// need locals and data sources, so [`check_conditions`] checks them later.
-#[must_use]
 pub fn gather(definition: &ModuleDefinition, dir: &Path, inputs: &VariableInputs) -> RootVariables {
     let mut given = RootVariables::default();
     let mut raw: BTreeMap<String, RawValue> = BTreeMap::new();
@@ -358,7 +357,6 @@ fn shorten_type(kind: &str) -> String {
 }
 
 /// Checks the conditions (`validation` blocks) of all variables of a module.
-#[must_use]
 pub fn check_conditions(definition: &ModuleDefinition, scope: &Scope<'_>) -> Vec<VariableError> {
     let mut errors = Vec::new();
     for (name, declared) in &definition.variables {

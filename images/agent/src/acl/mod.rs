@@ -41,7 +41,6 @@ enum Power {
 
 impl Acl {
     /// Returns the permissions if ACLs are disabled.
-    #[must_use]
     pub fn disabled() -> Self {
         Self {
             token: None,
@@ -78,31 +77,26 @@ impl Acl {
     }
 
     /// Returns the token, if the request has one.
-    #[must_use]
     pub fn token(&self) -> Option<&Arc<AclToken>> {
         self.token.as_ref()
     }
 
     /// Returns whether everything is allowed.
-    #[must_use]
     pub fn is_management(&self) -> bool {
         matches!(self.power, Power::All)
     }
 
     /// Returns whether a capability (`read-job`, `submit-job`, ...) is allowed in a namespace.
-    #[must_use]
     pub fn allows(&self, namespace: &str, capability: &str) -> bool {
         self.may(|rules| rules.holds(namespace, capability) && !rules.holds(namespace, "deny"))
     }
 
     /// Returns whether anything is allowed in a namespace.
-    #[must_use]
     pub fn sees(&self, namespace: &str) -> bool {
         self.may(|rules| rules.names(namespace) && !rules.holds(namespace, "deny"))
     }
 
     /// Returns whether a capability (`list`, `read`, `write`, `destroy`) is allowed for a variable.
-    #[must_use]
     pub fn variable(&self, namespace: &str, path: &str, capability: &str) -> bool {
         self.may(|rules| {
             let holds = |wanted: &str| rules.holds_variable(namespace, path, wanted);
@@ -111,25 +105,21 @@ impl Acl {
     }
 
     /// Returns whether a capability is allowed for any variable of a namespace.
-    #[must_use]
     pub fn any_variable(&self, namespace: &str, capability: &str) -> bool {
         self.may(|rules| rules.holds_some_variable(namespace, capability))
     }
 
     /// Returns whether nodes may be read or changed.
-    #[must_use]
     pub fn node(&self, wanted: Level) -> bool {
         self.may(|rules| rules.node >= wanted)
     }
 
     /// Returns whether agents may be read or changed.
-    #[must_use]
     pub fn agent(&self, wanted: Level) -> bool {
         self.may(|rules| rules.agent >= wanted)
     }
 
     /// Returns whether the operator's endpoints may be read or used.
-    #[must_use]
     pub fn operator(&self, wanted: Level) -> bool {
         self.may(|rules| rules.operator >= wanted)
     }

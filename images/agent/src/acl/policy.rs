@@ -148,7 +148,6 @@ impl Policy {
 
     /// Returns whether `capability` is allowed in `namespace`. This is decided by the rule with this
     /// name, or by the pattern whose `*` matches the fewest characters.
-    #[must_use]
     pub fn holds(&self, namespace: &str, capability: &str) -> bool {
         self.closest(namespace)
             .is_some_and(|(_, held)| held.contains(capability))
@@ -156,7 +155,6 @@ impl Policy {
 
     /// Returns whether `capability` is allowed for the variable at `path`. This is decided by the rule
     /// for this namespace and path, or by the patterns whose `*` match the fewest characters together.
-    #[must_use]
     pub fn holds_variable(&self, namespace: &str, path: &str, capability: &str) -> bool {
         let rules = self.variables_of(namespace);
         let fitting = rules.filter(|(_, pattern, _)| Wildcards::Star.matches(pattern, path));
@@ -169,7 +167,6 @@ impl Policy {
     }
 
     /// Returns whether `capability` is allowed for any variable of a namespace.
-    #[must_use]
     pub fn holds_some_variable(&self, namespace: &str, capability: &str) -> bool {
         self.variables_of(namespace)
             .any(|(_, _, held)| held.contains(capability))
@@ -184,7 +181,6 @@ impl Policy {
     }
 
     /// Returns whether there is a rule for a namespace.
-    #[must_use]
     pub fn names(&self, namespace: &str) -> bool {
         self.closest(namespace).is_some()
     }

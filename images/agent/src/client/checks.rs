@@ -33,10 +33,6 @@ const MAX_OUTPUT: usize = 3 << 10;
 /// The last result of a check.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "PascalCase")]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct CheckResult {
     #[serde(rename = "ID")]
     pub id: String,

@@ -246,13 +246,11 @@ impl Client {
         })
     }
 
-    #[must_use]
     pub fn node_id(&self) -> &str {
         &self.identity.node_id
     }
 
     /// Returns the data for `agent/self`.
-    #[must_use]
     pub fn stats(&self) -> ClientStats {
         let stats = self.stats.lock().unwrap_or_else(PoisonError::into_inner);
         ClientStats {
@@ -262,27 +260,23 @@ impl Client {
     }
 
     /// Returns the directory of an allocation (`alloc/logs/<task>.stdout.0`, `<task>/local`, ...).
-    #[must_use]
     pub fn alloc_dir(&self, alloc_id: &str) -> PathBuf {
         self.alloc_root.join(alloc_id)
     }
 
     /// Returns the state of an allocation; `None` if it is not on this node.
-    #[must_use]
     pub fn allocation(&self, alloc_id: &str) -> Option<View> {
         self.allocs.view(alloc_id)
     }
 
     /// Returns the last results of the health checks of an allocation's services, by their IDs; `None`
     /// if it is not on this node.
-    #[must_use]
     pub fn checks(&self, alloc_id: &str) -> Option<BTreeMap<String, CheckResult>> {
         Some(self.allocs.view(alloc_id)?.checks)
     }
 
     /// Returns the resources that an allocation's tasks use, in the format of Nomad's
     /// `AllocResourceUsage`; `None` if it is not on this node.
-    #[must_use]
     pub async fn usage(&self, alloc_id: &str) -> Option<serde_json::Value> {
         let view = self.allocs.view(alloc_id)?;
         let mut container_usage = BTreeMap::new();
@@ -300,13 +294,11 @@ impl Client {
     }
 
     /// Returns the resources that the machine uses, in the format of Nomad's `HostStats`.
-    #[must_use]
     pub fn host_usage(&self) -> serde_json::Value {
         usage::host(&self.alloc_root)
     }
 
     /// Returns the node's secret, with which it authenticates its connections to servers.
-    #[must_use]
     pub fn secret_id(&self) -> &str {
         &self.identity.secret_id
     }

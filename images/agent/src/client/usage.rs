@@ -124,7 +124,6 @@ fn container_usage(stats: &Value) -> ResourceUsage {
 
 /// Returns Nomad's `AllocResourceUsage`. `tasks` contains the process groups of tasks, `containers` the
 /// engine's data about tasks in containers.
-#[must_use]
 pub fn allocation<'a>(
     tasks: impl Iterator<Item = (&'a str, i32)>,
     containers: &BTreeMap<&str, Value>,
@@ -157,7 +156,6 @@ pub fn allocation<'a>(
 }
 
 /// Returns Nomad's `HostStats`, with the disk that contains `data_dir`.
-#[must_use]
 pub fn host(data_dir: &Path) -> Value {
     let now = clock::now();
     let seconds = Duration::from_secs_f64(uptime()).as_secs();

@@ -105,7 +105,6 @@ pub struct ClientOptions {
 
 /// The `autopilot` block. Missing values get the defaults of autopilot.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[allow(missing_docs, reason = "the fields are Nomad's keys")]
 pub struct AutopilotOptions {
     pub cleanup_dead_servers: Option<bool>,
     pub last_contact_threshold: Option<Duration>,

@@ -35,7 +35,6 @@ pub struct Advance {
 }
 
 /// Checks all active deployments.
-#[must_use]
 pub fn advance(state: &State, now: Nanos) -> Advance {
     let mut wanted = Advance::default();
     for deployment in state.deployments.values().filter(|d| d.status.is_active()) {
@@ -48,7 +47,6 @@ pub fn advance(state: &State, now: Nanos) -> Advance {
 /// version to which the job is reverted, if `rollback` is true (a failing group has `auto_revert`).
 ///
 /// `description` is one of Nomad's reasons. The result for the job is appended to it.
-#[must_use]
 pub fn failure_command(
     state: &State,
     deployment: &Deployment,
@@ -84,7 +82,6 @@ pub fn failure_command(
 }
 
 /// Returns the watcher's evaluation for the deployment's job; `None` if the job does not exist.
-#[must_use]
 pub fn watcher_eval(state: &State, deployment: &Deployment, now: Nanos) -> Option<Evaluation> {
     let job = state.job(&deployment.namespace, &deployment.job_id)?;
     let mut rng = EvalRng::new(&deployment.id, state.index, now);

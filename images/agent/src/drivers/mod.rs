@@ -20,7 +20,6 @@ pub enum TaskHandle {
 
 impl TaskHandle {
     /// Returns whether the task can be taken over.
-    #[must_use]
     pub fn is_recoverable(&self) -> bool {
         match self {
             Self::Process(process) => process.is_alive(),
@@ -38,7 +37,6 @@ pub enum RunningTask {
 
 impl RunningTask {
     /// Returns the data to find it again.
-    #[must_use]
     pub fn handle(&self) -> TaskHandle {
         match self {
             Self::Process(process) => TaskHandle::Process(process.handle()),

@@ -104,7 +104,6 @@ impl Exit {
     }
 
     /// Returns whether it ended without an error.
-    #[must_use]
     pub fn is_success(self) -> bool {
         self.code == 0 && self.signal == 0
     }
@@ -169,7 +168,6 @@ impl Process {
 
     /// Takes over a process that the agent started before a restart, and its output; `None` if it has
     /// ended. Its exit code will be unknown, because only its parent gets that.
-    #[must_use]
     pub fn attach(
         config: &TaskConfig,
         handle: rehearse_tools::proc::ProcessHandle,
@@ -189,7 +187,6 @@ impl Process {
     }
 
     /// Returns the data to find it again.
-    #[must_use]
     pub fn handle(&self) -> rehearse_tools::proc::ProcessHandle {
         self.handle
     }
@@ -323,7 +320,6 @@ fn make_executable(path: &Path, meta: &Metadata, task_dir: &Path) -> bool {
 }
 
 /// Returns what is wrong with a task's `config` block, with the message of Nomad's event `Failed Validation`.
-#[must_use]
 pub fn config_problem(
     config: Option<&serde_json::Map<String, serde_json::Value>>,
 ) -> Option<String> {
@@ -346,7 +342,6 @@ pub fn config_problem(
 }
 
 /// Returns the signal with this name, with or without `SIG`; `None` if it does not exist.
-#[must_use]
 pub fn signal_named(name: &str) -> Option<Signal> {
     let upper = name.to_ascii_uppercase();
     let full = if upper.starts_with("SIG") {

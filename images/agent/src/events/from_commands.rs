@@ -9,7 +9,6 @@ use crate::state::{Command, State, Table};
 pub type Removed = Vec<Event>;
 
 /// Returns what `command` will remove from the state. It must be called before the command is applied.
-#[must_use]
 pub fn removed(state: &State, command: &Command) -> Removed {
     let event = |kind, subject| Event { kind, subject };
     match command {
@@ -58,7 +57,6 @@ pub fn removed(state: &State, command: &Command) -> Removed {
 
 /// Returns the events of `command` after it was applied at `index`: for the objects that it `removed`,
 /// and for all that it changed.
-#[must_use]
 pub fn created(state: &State, index: u64, command: &Command, removed: Removed) -> Vec<Event> {
     let kinds = Kinds::of(command);
     let mut events = removed;

@@ -26,7 +26,6 @@ const LISTENER_BUFFER: usize = 1024;
 
 /// The object of an event.
 #[derive(Clone, Debug)]
-#[allow(missing_docs, reason = "the names say it")]
 pub enum Subject {
     Job(Arc<Job>),
     PurgedJob(Arc<Job>),
@@ -41,7 +40,6 @@ pub enum Subject {
 
 impl Subject {
     /// Returns the name of its topic in Nomad.
-    #[must_use]
     pub fn topic(&self) -> &'static str {
         match self {
             Self::Job(_) | Self::PurgedJob(_) => "Job",
@@ -56,7 +54,6 @@ impl Subject {
     }
 
     /// Returns the ID or the name for which listeners can filter.
-    #[must_use]
     pub fn key(&self) -> &str {
         match self {
             Self::Job(job) | Self::PurgedJob(job) => &job.id,
@@ -71,7 +68,6 @@ impl Subject {
     }
 
     /// Returns the namespace; empty if the object has none.
-    #[must_use]
     pub fn namespace(&self) -> &str {
         match self {
             Self::Job(job) | Self::PurgedJob(job) => &job.namespace,
@@ -83,7 +79,6 @@ impl Subject {
     }
 
     /// Returns other keys for which listeners can filter.
-    #[must_use]
     pub fn filter_keys(&self) -> Vec<&str> {
         let keys = match self {
             Self::Evaluation(eval) => vec![&eval.job_id, &eval.deployment_id],
@@ -150,7 +145,6 @@ impl EventLog {
 
     /// Starts listening at an index: returns the stored batches from there on, and then the new ones.
     /// If the index is 0 or not stored any more, it starts with the oldest batch.
-    #[must_use]
     pub fn listen(&self, index: u64) -> mpsc::Receiver<Arc<Batch>> {
         let mut inner = self.lock();
         let (sender, receiver) = mpsc::channel(BATCHES_MAX + LISTENER_BUFFER);

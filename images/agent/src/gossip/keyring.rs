@@ -111,7 +111,6 @@ impl Keyring {
     }
 
     /// Returns the keys in base64, with the primary key first.
-    #[must_use]
     pub fn list(&self) -> Vec<String> {
         self.keys
             .iter()

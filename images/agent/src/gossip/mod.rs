@@ -114,13 +114,11 @@ impl Gossip {
     }
 
     /// Returns the members by name, including this server, and their changes.
-    #[must_use]
     pub fn members(&self) -> watch::Receiver<Vec<Member>> {
         self.members.clone()
     }
 
     /// Returns a handle for requests.
-    #[must_use]
     pub fn handle(&self) -> GossipHandle {
         self.handle.clone()
     }

@@ -106,7 +106,6 @@ const ELECTION: Duration = Duration::from_secs(3);
 
 impl Settings {
     /// Returns how long a request waits for a leader at this agent's time scale.
-    #[must_use]
     pub fn wait_for_leader(&self) -> Duration {
         self.long_enough_to_elect(clock::scaled(self.rpc_hold))
     }
@@ -155,7 +154,6 @@ pub struct Context {
 impl Context {
     /// Combines the parts. The same context must be used for [`super::router`],
     /// [`crate::leader::start`] and [`crate::leader::rpc_routes`].
-    #[must_use]
     pub fn new(
         consensus: Arc<dyn Consensus>,
         forward: Arc<dyn Forward>,
@@ -174,7 +172,6 @@ impl Context {
     }
 
     /// Adds gossip. Without it, servers cannot join and there are no keys.
-    #[must_use]
     pub fn with_membership(mut self, membership: Arc<dyn Membership>) -> Self {
         self.membership = membership;
         self

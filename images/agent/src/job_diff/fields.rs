@@ -7,7 +7,6 @@ use serde_json::Value;
 
 /// The kind of a change. They are ordered by importance.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-#[allow(missing_docs, reason = "the names say it")]
 pub enum Kind {
     Edited,
     Added,
@@ -19,7 +18,6 @@ pub enum Kind {
 /// A field before and after a change.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "PascalCase")]
-#[allow(missing_docs, reason = "the names say it")]
 pub struct FieldDiff {
     pub name: String,
     pub old: String,

@@ -27,7 +27,6 @@ use objects::{
 /// A job before and after a change.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "PascalCase")]
-#[allow(missing_docs, reason = "the names say it")]
 pub struct JobDiff {
     #[serde(rename = "Type")]
     pub kind: Kind,
@@ -41,7 +40,6 @@ pub struct JobDiff {
 /// A group before and after a change.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "PascalCase")]
-#[allow(missing_docs, reason = "the names say it")]
 pub struct GroupDiff {
     #[serde(rename = "Type")]
     pub kind: Kind,
@@ -56,7 +54,6 @@ pub struct GroupDiff {
 /// A task before and after a change.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "PascalCase")]
-#[allow(missing_docs, reason = "the names say it")]
 pub struct TaskDiff {
     #[serde(rename = "Type")]
     pub kind: Kind,
@@ -90,7 +87,6 @@ const OPTIONAL_TIMES: &[&str] = &[
 
 impl JobDiff {
     /// Returns the differences between the previous version and `new`.
-    #[must_use]
     pub fn of(old: Option<&Job>, new: &Job) -> Self {
         let (before, after) = (json!(old), json!(new));
         let (old_flat, new_flat) = (

@@ -10,7 +10,6 @@ use super::fields::{FieldDiff, FlatFields, Kind, all_fields, differences, simple
 /// An object before and after a change.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "PascalCase")]
-#[allow(missing_docs, reason = "the names say it")]
 pub struct ObjectDiff {
     pub name: &'static str,
     #[serde(rename = "Type")]

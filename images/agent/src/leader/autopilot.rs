@@ -19,10 +19,6 @@ const INTERVAL: Duration = Duration::from_secs(2);
 /// Autopilot's configuration in the API's JSON. Durations are texts in Go's format (`200ms`).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct AutopilotConfig {
     pub cleanup_dead_servers: bool,
     pub last_contact_threshold: String,
@@ -73,10 +69,6 @@ pub struct Health {
 /// A server in [`Health`].
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 #[serde(rename_all = "PascalCase")]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct ServerHealth {
     #[serde(rename = "ID")]
     pub id: String,
@@ -121,7 +113,6 @@ pub(super) async fn run(ctx: Context) {
 }
 
 /// Returns the stored configuration, or that of this server's file if there is none.
-#[must_use]
 pub fn autopilot_config(ctx: &Context) -> AutopilotConfig {
     let state = ctx.consensus.snapshot();
     let stored = state.autopilot.clone();
@@ -131,7 +122,6 @@ pub fn autopilot_config(ctx: &Context) -> AutopilotConfig {
 }
 
 /// Returns the current health of all servers, as seen by the leader.
-#[must_use]
 pub fn autopilot_health(ctx: &Context) -> Health {
     let config = autopilot_config(ctx);
     let threshold = duration::parse(&config.last_contact_threshold).unwrap_or(0);

@@ -104,7 +104,6 @@ fn overlaps(state: &State, job: &Job) -> bool {
 }
 
 /// Returns the command that registers the child of a periodic job for this time.
-#[must_use]
 pub fn launch(job: &Job, at: Nanos, now: Nanos) -> Command {
     let child = periodic::child(job, at);
     let eval = new_eval(&child, EvalTrigger::PeriodicJob, now);

@@ -12,7 +12,6 @@ use uuid::Uuid;
 use crate::state::State;
 
 /// Returns a pending evaluation of a job.
-#[must_use]
 pub fn new_eval(job: &Job, triggered_by: EvalTrigger, now: Nanos) -> Evaluation {
     Evaluation {
         id: Uuid::new_v4().to_string(),
@@ -31,7 +30,6 @@ pub fn new_eval(job: &Job, triggered_by: EvalTrigger, now: Nanos) -> Evaluation 
 
 /// Returns the evaluations after a change of a node: one for each job with allocations on it, and one
 /// for each system job, which may have to be started there.
-#[must_use]
 pub fn node_evals(state: &State, node: &Node, now: Nanos) -> Vec<Evaluation> {
     let mut jobs = BTreeSet::new();
     for alloc in state.allocs_of_node(&node.id) {

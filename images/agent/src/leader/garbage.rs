@@ -55,7 +55,6 @@ pub(super) async fn run(ctx: Context) {
 }
 
 /// Returns the command that removes objects that have ended; `None` if there are none.
-#[must_use]
 pub fn garbage(state: &State, age: Age) -> Option<Command> {
     let jobs = dead_jobs(state, age);
     let allocs: BTreeSet<_> = state

@@ -72,13 +72,11 @@ struct Deadline {
 
 impl LeaderState {
     /// Returns how many nodes have a deadline.
-    #[must_use]
     pub fn heartbeats(&self) -> usize {
         self.lock_deadlines().len()
     }
 
     /// Returns whether there was another leader before.
-    #[must_use]
     pub fn took_over(&self) -> bool {
         self.took_over.load(Ordering::Relaxed)
     }
@@ -171,7 +169,6 @@ fn begin(ctx: &Context) -> JoinSet<()> {
 }
 
 /// Returns the stored configuration of the scheduler, or that which the first leader will store.
-#[must_use]
 pub fn scheduler_config(ctx: &Context) -> Value {
     let state = ctx.consensus.snapshot();
     let stored = state.scheduler_config.clone();
@@ -181,7 +178,6 @@ pub fn scheduler_config(ctx: &Context) -> Value {
 }
 
 /// Nomad's defaults (`nomad/config.go`).
-#[must_use]
 pub fn default_scheduler_config() -> Value {
     let mut config = json!({
         "SchedulerAlgorithm": "binpack",
@@ -203,7 +199,6 @@ pub fn default_scheduler_config() -> Value {
     config
 }
 
-#[must_use]
 pub fn new_root_key() -> RootKey {
     let now = clock::now();
     RootKey {

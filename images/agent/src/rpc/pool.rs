@@ -67,7 +67,6 @@ struct Connections {
 
 impl Pool {
     /// Returns an empty pool. Without `tls`, the connections are not encrypted.
-    #[must_use]
     pub fn new(tls: Option<Arc<Tls>>) -> Self {
         Self(Arc::new(Connections {
             tls,

@@ -83,7 +83,6 @@ struct Waiting {
 
 impl Reverse {
     /// Returns the ID and the secret of the node in a request to [`PATH`].
-    #[must_use]
     pub fn node_credentials(headers: &HeaderMap) -> Option<(String, String)> {
         let text = |name| Some(headers.get(name)?.to_str().ok()?.to_owned());
         Some((text(NODE)?, text(SECRET)?))

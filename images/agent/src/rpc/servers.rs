@@ -39,7 +39,6 @@ pub struct ServerClient {
 
 impl ServerClient {
     /// Starts with the servers of the configuration.
-    #[must_use]
     pub fn new(pool: Pool, servers: Vec<SocketAddr>) -> Self {
         Self {
             pool,
@@ -49,7 +48,6 @@ impl ServerClient {
     }
 
     /// Returns the known servers. The one that is currently used is the first.
-    #[must_use]
     pub fn servers(&self) -> Vec<SocketAddr> {
         self.lock().clone()
     }

@@ -50,7 +50,6 @@ pub struct Outcome {
 
 impl Outcome {
     /// Returns whether the plan changes nothing.
-    #[must_use]
     pub fn is_noop(&self) -> bool {
         let plan = &self.plan;
         plan.stops.is_empty()
@@ -63,10 +62,6 @@ impl Outcome {
 /// How many allocations of a group an evaluation would change, and how (Nomad's `DesiredTGUpdates`).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct DesiredUpdates {
     pub ignore: usize,
     pub place: usize,
@@ -83,7 +78,6 @@ pub struct DesiredUpdates {
 }
 
 /// Returns the scheduler's decisions for `job plan`. Since 1.11.0, evaluations contain them too.
-#[must_use]
 pub fn annotations(desired: &BTreeMap<String, DesiredUpdates>) -> serde_json::Value {
     let mut groups = serde_json::json!(desired);
     if version::followed() < Version::new(1, 11, 0) {
@@ -106,7 +100,6 @@ pub fn annotations(desired: &BTreeMap<String, DesiredUpdates>) -> serde_json::Va
 ///
 /// Its status may be `pending` or `blocked` (it waited for capacity). If a blocked evaluation fails
 /// again, it stays blocked with the same ID. Otherwise, a failure creates a new blocked evaluation.
-#[must_use]
 pub fn process(state: &State, eval: &Evaluation, now: Nanos) -> Outcome {
     let job = state.job(&eval.namespace, &eval.job_id);
     // The evaluation for removing a job always has the type `service`.
@@ -123,7 +116,6 @@ pub fn process(state: &State, eval: &Evaluation, now: Nanos) -> Outcome {
 
 /// Returns what registering `job` would change, without registering it (`job plan`). For this, the job
 /// is evaluated in a copy of the state.
-#[must_use]
 pub fn dry_run(state: &State, job: &Job, now: Nanos) -> Outcome {
     let mut planned = state.clone();
     let mut job = job.clone();

@@ -49,7 +49,6 @@ pub struct ArchiveMeta {
 
 impl ArchiveMeta {
     /// Creates the description of a snapshot. `millis` is its time in milliseconds since 1970.
-    #[must_use]
     pub fn new(state: &State, term: u64, millis: i64, servers: &[(String, String)]) -> Self {
         let servers: Vec<_> = servers
             .iter()
@@ -125,7 +124,6 @@ pub(crate) fn is_of_nomad(archive: &[u8]) -> bool {
 }
 
 /// Encodes an archive for a log entry.
-#[must_use]
 pub fn wrap(archive: &[u8]) -> String {
     STANDARD.encode(archive)
 }

@@ -58,10 +58,6 @@ pub enum DrainChange {
 
 /// A log entry.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-#[allow(
-    missing_docs,
-    reason = "the fields are those of the objects they change"
-)]
 pub enum Command {
     /// The first entry of a new leader. It changes nothing, but commits everything before it.
     Barrier,

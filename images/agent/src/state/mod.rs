@@ -27,7 +27,6 @@ pub use evals::Evals;
 /// Nomad's tables. List replies and blocking queries contain the index of a table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[allow(missing_docs, reason = "the names say it")]
 pub enum Table {
     Nodes,
     Jobs,
@@ -111,18 +110,15 @@ pub struct State {
 impl State {
     /// Returns the key of a job in `jobs` and `job_versions`. It is a text, so that the tables can be
     /// stored as JSON.
-    #[must_use]
     pub fn job_key(namespace: &str, id: &str) -> String {
         format!("{namespace}\u{0}{id}")
     }
 
-    #[must_use]
     pub fn namespace(&self, name: &str) -> Option<Arc<Namespace>> {
         let stored = self.namespaces.get(name).cloned();
         stored.or_else(|| (name == "default").then(|| Arc::new(Namespace::of_the_start())))
     }
 
-    #[must_use]
     pub fn all_namespaces(&self) -> Vec<Arc<Namespace>> {
         let mut all = self.namespaces.clone();
         all.entry("default".to_owned())
@@ -131,13 +127,11 @@ impl State {
     }
 
     /// Returns the current version of a job.
-    #[must_use]
     pub fn job(&self, namespace: &str, id: &str) -> Option<&Arc<Job>> {
         self.jobs.get(&Self::job_key(namespace, id))
     }
 
     /// Returns all stored versions of a job, newest first.
-    #[must_use]
     pub fn versions_of(&self, namespace: &str, id: &str) -> &[Arc<Job>] {
         self.job_versions
             .get(&Self::job_key(namespace, id))
@@ -145,7 +139,6 @@ impl State {
     }
 
     /// Returns the source of a version of a job, if it was submitted.
-    #[must_use]
     pub fn submission_of(
         &self,
         namespace: &str,
@@ -185,7 +178,6 @@ impl State {
     }
 
     /// Returns the deployments of a job, newest first.
-    #[must_use]
     pub fn deployments_of_job(&self, namespace: &str, id: &str) -> Vec<Arc<Deployment>> {
         let mut found: Vec<_> = self
             .deployments
@@ -209,7 +201,6 @@ impl State {
     }
 
     /// Returns the last index at which `table` changed, at least 1 (Nomad's clients treat 0 as 1).
-    #[must_use]
     pub fn index_of(&self, table: Table) -> u64 {
         self.table_index.get(&table).copied().unwrap_or(1).max(1)
     }

@@ -182,7 +182,6 @@ impl std::ops::Deref for Found<'_> {
 }
 
 impl Found<'_> {
-    #[must_use]
     pub fn into_value(self) -> Value {
         match self {
             Self::Kept(value) => value.clone(),
@@ -210,13 +209,11 @@ pub struct Scope<'a> {
 
 impl<'a> Scope<'a> {
     /// Returns the outermost scope of a module.
-    #[must_use]
     pub fn new(names: Option<&'a dyn Names>, dir: &'a Path) -> Self {
         Self::of(&TERRAFORM, names, dir)
     }
 
     /// Returns the outermost scope of a file in any language.
-    #[must_use]
     pub fn of(language: &'static Language, names: Option<&'a dyn Names>, dir: &'a Path) -> Self {
         Self {
             names,
@@ -230,7 +227,6 @@ impl<'a> Scope<'a> {
     }
 
     /// Returns a scope that records where the lines of texts come from.
-    #[must_use]
     pub fn recording(self, provenance: &'a Provenance) -> Self {
         Self {
             provenance: Some(provenance),
@@ -239,7 +235,6 @@ impl<'a> Scope<'a> {
     }
 
     /// Returns a scope with additional names: `each`, `count`, or the variables of a `for`.
-    #[must_use]
     pub fn with(&'a self, bindings: &'a BTreeMap<String, Value>) -> Scope<'a> {
         Scope {
             bindings: Some(bindings),
@@ -401,7 +396,6 @@ pub fn eval_code(code: &Code, scope: &Scope<'_>) -> Evaluated {
 }
 
 /// Returns the error for an expression that Terraform also refuses.
-#[must_use]
 pub fn fault(site: Site, message: impl Into<String>) -> EvalError {
     EvalError {
         site,
@@ -411,7 +405,6 @@ pub fn fault(site: Site, message: impl Into<String>) -> EvalError {
 }
 
 /// Returns the error for something that Terraform may accept, but that is not supported here.
-#[must_use]
 pub fn unsupported_error(site: Site, message: impl Into<String>) -> EvalError {
     EvalError {
         why: Why::Unread,
@@ -420,7 +413,6 @@ pub fn unsupported_error(site: Site, message: impl Into<String>) -> EvalError {
 }
 
 /// Returns the text of an expression in one line.
-#[must_use]
 pub fn text_of(expr: &Expression, origin: &Origin) -> String {
     let text = expr
         .span()

@@ -215,7 +215,6 @@ pub(crate) fn exists(name: &str) -> bool {
 }
 
 /// Returns whether a function reads files or searches for folders.
-#[must_use]
 pub fn reads_files(name: &str) -> bool {
     let paths = [
         "abspath",

@@ -51,7 +51,6 @@ pub struct Item {
 
 impl Block {
     /// Returns the value at a dotted path, e.g. `server.raft_boltdb`.
-    #[must_use]
     pub fn get(&self, path: &str) -> Option<&Value> {
         let (key, rest) = match path.split_once('.') {
             Some((key, rest)) => (key, Some(rest)),
@@ -88,7 +87,6 @@ impl Block {
     }
 
     /// Adds all items of `other`. Its values have priority.
-    #[doc(hidden)]
     pub fn merge(&mut self, other: Self) {
         for item in other.items {
             self.put(item);
@@ -279,7 +277,6 @@ fn nest(keys: Vec<String>, value: Value, at: Position) -> Item {
 }
 
 /// Converts JSON, which Nomad also accepts, to the same tree.
-#[doc(hidden)]
 pub fn from_json(json: &serde_json::Value) -> Value {
     match json {
         serde_json::Value::Null => Value::Text(String::new()),

@@ -9,7 +9,6 @@ use semver::Version;
 use crate::wildcard::Wildcards;
 
 /// The newest version whose source was read. Later ones may have keys that the tables lack.
-#[doc(hidden)]
 pub const COMPLETE_UNTIL: Version = Version::new(2, 0, 5);
 
 /// A released version: major, minor, patch.

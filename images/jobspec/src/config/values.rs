@@ -169,7 +169,6 @@ fn is_port_range(text: &str) -> bool {
 }
 
 /// Returns the settings of a parsed file.
-#[must_use]
 pub fn settings_of(block: &Block) -> Settings {
     let mut all = Settings::new();
     for item in &block.items {
@@ -186,8 +185,6 @@ pub fn settings_of(block: &Block) -> Settings {
 }
 
 /// Returns what is expected, if a value does not have the type of its key.
-#[doc(hidden)]
-#[must_use]
 pub fn wrong_type(key: &str, value: &Value) -> Option<String> {
     let kind = Type::of(key)?;
     (!kind.accepts(value)).then(|| kind.expected())
@@ -224,7 +221,6 @@ fn wrong_modes(namespace: &str, value: &Value) -> Option<String> {
 }
 
 /// Returns each key with a wrong value, and what is expected. Values may be secrets, so they are not repeated.
-#[must_use]
 pub fn wrong_values(settings: &Settings) -> Vec<(&str, String)> {
     let number = |key: &str| {
         text_of(settings.get(key)?.as_ref()?)?

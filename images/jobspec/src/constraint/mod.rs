@@ -1,6 +1,5 @@
 //! Whether a node is one that a job asks for.
 
-#[doc(hidden)]
 pub mod operand;
 mod pattern;
 
@@ -9,7 +8,6 @@ use crate::types::{Constraint, Node};
 use crate::wildcard::Wildcards;
 
 /// Returns whether a node meets a constraint that only concerns the node itself.
-#[must_use]
 pub fn meets_constraint(constraint: &Constraint, node: &Node) -> bool {
     let left = operand::resolve(&constraint.l_target, node);
     let right = operand::resolve(&constraint.r_target, node);
@@ -17,7 +15,6 @@ pub fn meets_constraint(constraint: &Constraint, node: &Node) -> bool {
 }
 
 /// Returns whether a datacenter matches a pattern in a job, in which `*` matches any text and `?` any character.
-#[must_use]
 pub fn matches_datacenter(glob: &str, text: &str) -> bool {
     Wildcards::StarAndQuestionMark.matches(glob, text)
 }

@@ -60,7 +60,6 @@ static TABLE: LazyLock<BTreeMap<&'static str, Fields>> = LazyLock::new(|| {
 });
 
 /// Returns the fields of the last block in a path, which begins with `file`.
-#[must_use]
 pub fn fields(path: &[&str]) -> Option<&'static Fields> {
     // Prefer the line that contains most of the surrounding blocks.
     (0..path.len()).find_map(|from| TABLE.get(path[from..].join(" ").as_str()))

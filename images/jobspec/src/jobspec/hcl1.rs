@@ -13,7 +13,6 @@ use crate::hcl1_tokens::{Token, Tokens};
 const MAX_DEPTH: usize = 30;
 
 /// Converts a file from HCL 1; `None` if it is not valid. Each argument stays in its line, if HCL 2 allows that.
-#[must_use]
 pub fn from_hcl1(text: &str) -> Option<String> {
     let mut writer = Writer {
         tokens: Tokens::new(text),

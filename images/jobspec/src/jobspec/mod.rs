@@ -31,7 +31,6 @@ mod unset;
 mod validate;
 mod values;
 mod variables;
-#[doc(hidden)]
 pub mod warnings;
 
 use std::collections::BTreeMap;
@@ -44,13 +43,11 @@ pub use defaults::canonicalize;
 pub use encoding::decode;
 pub use hcl1::from_hcl1;
 pub use left_out::{add_missing, fill as add_missing_values};
-#[doc(hidden)]
 pub use line_index::LineIndex;
 use reader::{BlockReader, Reader};
 pub use types::Type;
 pub use unsaid::OmittedFields;
 pub use unset::placeholder_values;
-#[doc(hidden)]
 pub use validate::{DISK_MB, located_refusals};
 pub use validate::{
     JobFileBlock, Refusal, escapes, ports, refusals, releases, stored_weight, validate,
@@ -136,7 +133,6 @@ pub fn parse_as_written(
 
 /// Reads a job file with valid syntax for a client, so its functions may read files. Returns the job, as
 /// far as it was understood, and all errors. This is for callers that need more than [`parse`] returns.
-#[must_use]
 pub fn parse_with_errors(
     source: &str,
     body: &hcl_edit::structure::Body,
@@ -147,7 +143,6 @@ pub fn parse_with_errors(
 }
 
 /// Reads the blocks of a job file with their values, including those that are not simulated.
-#[must_use]
 pub fn read_blocks(
     source: &str,
     body: &hcl_edit::structure::Body,

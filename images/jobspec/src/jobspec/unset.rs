@@ -35,7 +35,6 @@ const BY_NAME: &[(&str, &str, i64)] = &[
 
 /// Returns a value for each variable of a file that has neither a default nor a given value. The format
 /// is that of an argument.
-#[must_use]
 pub fn placeholder_values(body: &Body, given: &Values) -> BTreeMap<String, String> {
     let text = body.to_string();
     let unset = body.get_blocks("variable").filter_map(|block| {

@@ -40,7 +40,6 @@ pub struct ValuesFile {
 
 impl ValuesFile {
     /// Creates it from existing values.
-    #[must_use]
     pub fn of(name: &str, values: serde_json::Map<String, serde_json::Value>) -> Self {
         let values = serde_json::from_value(values.into());
         Self {
@@ -49,8 +48,6 @@ impl ValuesFile {
         }
     }
 
-    #[doc(hidden)]
-    #[must_use]
     pub fn to_json(&self) -> serde_json::Value {
         serde_json::to_value(&self.values).unwrap_or_default()
     }
@@ -133,15 +130,11 @@ const FOLDERS: &str = "=folders";
 
 impl Values {
     /// Returns the folders in which `file()` looks, in this order.
-    #[doc(hidden)]
-    #[must_use]
     pub fn folders(&self) -> Vec<PathBuf> {
         let all = self.environment.get(FOLDERS).map_or(".", String::as_str);
         all.split('\0').map(PathBuf::from).collect()
     }
 
-    #[doc(hidden)]
-    #[must_use]
     pub fn with_folders(mut self, folders: &[PathBuf]) -> Self {
         let names = Vec::from_iter(folders.iter().map(|folder| folder.to_string_lossy()));
         self.environment
@@ -150,8 +143,6 @@ impl Values {
     }
 
     /// Lets `file()` also look beside a job's file.
-    #[doc(hidden)]
-    #[must_use]
     pub fn beside(self, job: &str) -> Self {
         let mut folders = self.folders();
         folders.splice(1..1, Path::new(job).parent().map(Path::to_owned));
@@ -159,7 +150,6 @@ impl Values {
     }
 
     /// Returns whether a value is set for a variable.
-    #[must_use]
     pub fn has_value(&self, name: &str) -> bool {
         self.arguments.contains_key(name)
             || self.environment.contains_key(name)
@@ -167,7 +157,6 @@ impl Values {
     }
 
     /// Returns only the values for these variables, because several job files may declare different ones.
-    #[must_use]
     pub fn for_variables(&self, declared: &BTreeSet<String>) -> Self {
         let mut values = self.clone();
         values.arguments.retain(|name, _| declared.contains(name));

@@ -10,7 +10,6 @@ use self::local_time::LocalTime;
 use crate::types::{Job, Periodic, SECOND};
 
 /// Returns what is wrong with a schedule, with Nomad's messages.
-#[must_use]
 pub fn problems(periodic: &Periodic) -> Vec<String> {
     let mut found = Vec::new();
     if periodic.spec_type != "cron" {
@@ -68,7 +67,6 @@ fn zone(periodic: &Periodic) -> Option<tz::TimeZone> {
 }
 
 /// Returns the first time after `after` (both in [`Nanos`] since 1970); `None` if there is none.
-#[must_use]
 pub fn next(periodic: &Periodic, after: Nanos) -> Option<Nanos> {
     let zone = zone(periodic)?;
     let after = LocalTime::at(after.div_euclid(SECOND), &zone)?;
@@ -80,7 +78,6 @@ pub fn next(periodic: &Periodic, after: Nanos) -> Option<Nanos> {
 }
 
 /// Returns the job that a periodic job starts at this time.
-#[must_use]
 pub fn child(parent: &Job, at: Nanos) -> Job {
     let id = format!("{}/periodic-{}", parent.id, at / SECOND);
     Job {
@@ -90,7 +87,6 @@ pub fn child(parent: &Job, at: Nanos) -> Job {
 }
 
 /// Returns a job that another job has started.
-#[must_use]
 pub fn offspring(parent: &Job, id: String) -> Job {
     Job {
         parent_id: parent.id.clone(),

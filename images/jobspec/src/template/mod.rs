@@ -29,7 +29,6 @@ use syntax::Node;
 use value::Value;
 
 /// The name of the node's address for templates.
-#[doc(hidden)]
 pub const ADDRESS: &str = "attr.unique.network.ip-address";
 
 /// Data that templates request from the servers.
@@ -90,7 +89,6 @@ fn parse(template: &Template) -> Result<Vec<Node>, String> {
 }
 
 /// Returns the first unsupported feature of a template; `None` if it can be rendered.
-#[must_use]
 pub fn not_simulated(template: &Template) -> Option<String> {
     if template.change_mode == "script" {
         return Some("change mode `script` of a template".to_owned());
@@ -109,8 +107,6 @@ pub fn not_simulated(template: &Template) -> Option<String> {
 }
 
 /// Returns why Nomad cannot parse a template.
-#[doc(hidden)]
-#[must_use]
 pub fn syntax_error(template: &Template) -> Option<String> {
     let nodes = match parse(template) {
         Ok(nodes) => nodes,
@@ -122,8 +118,6 @@ pub fn syntax_error(template: &Template) -> Option<String> {
 }
 
 /// Returns whether a template reads a file of its client.
-#[doc(hidden)]
-#[must_use]
 pub fn reads_file(template: &Template) -> bool {
     parse(template).is_ok_and(|nodes| run::called_functions(&nodes).contains("file"))
 }

@@ -16,10 +16,6 @@ pub enum TokenType {
 /// A token.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct AclToken {
     #[serde(rename = "AccessorID")]
     pub accessor_id: String,
@@ -45,7 +41,6 @@ pub struct AclToken {
 
 impl AclToken {
     /// Returns whether it has expired.
-    #[must_use]
     pub fn has_expired(&self, now: Nanos) -> bool {
         self.expiration_time != 0 && self.expiration_time <= now
     }
@@ -54,10 +49,6 @@ impl AclToken {
 /// A named set of rules.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct AclPolicy {
     pub name: String,
     pub description: String,
@@ -70,10 +61,6 @@ pub struct AclPolicy {
 /// A named set of policies, which several tokens can use.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct AclRole {
     #[serde(rename = "ID")]
     pub id: String,
@@ -97,10 +84,6 @@ impl AclRole {
 /// A policy of a role.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct PolicyLink {
     pub name: String,
 }
@@ -108,10 +91,6 @@ pub struct PolicyLink {
 /// A role of a token, by ID or name.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct RoleLink {
     #[serde(rename = "ID")]
     pub id: String,

@@ -10,10 +10,6 @@ use super::Job;
 /// The status that the servers want.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-#[allow(
-    missing_docs,
-    reason = "the variants are Nomad's, documented in its API reference"
-)]
 pub enum AllocDesiredStatus {
     #[default]
     Run,
@@ -24,10 +20,6 @@ pub enum AllocDesiredStatus {
 /// The status that the client reports.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-#[allow(
-    missing_docs,
-    reason = "the variants are Nomad's, documented in its API reference"
-)]
 pub enum AllocClientStatus {
     #[default]
     Pending,
@@ -40,7 +32,6 @@ pub enum AllocClientStatus {
 
 impl AllocClientStatus {
     /// Returns whether the client has finished.
-    #[must_use]
     pub fn is_terminal(self) -> bool {
         matches!(self, Self::Complete | Self::Failed | Self::Lost)
     }
@@ -49,10 +40,6 @@ impl AllocClientStatus {
 /// A group that is placed on a node. The log contains all fields, and the HTTP API removes empty ones.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct Allocation {
     #[serde(rename = "ID")]
     pub id: String,
@@ -104,13 +91,11 @@ pub struct Allocation {
 
 impl Allocation {
     /// Returns whether neither the servers nor the client will run it again.
-    #[must_use]
     pub fn is_terminal(&self) -> bool {
         self.desired_status != AllocDesiredStatus::Run || self.client_status.is_terminal()
     }
 
     /// Returns the version of its job; 0 if the job is missing.
-    #[must_use]
     pub fn job_version(&self) -> u64 {
         self.job.as_ref().map_or(0, |job| job.version)
     }
@@ -119,10 +104,6 @@ impl Allocation {
 /// A reschedule, as stored in the replacement.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct RescheduleEvent {
     /// [`Nanos`] since 1970.
     pub reschedule_time: Nanos,
@@ -136,10 +117,6 @@ pub struct RescheduleEvent {
 /// A port of the group on the host.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct AllocatedPort {
     pub label: String,
     pub value: u16,
@@ -151,10 +128,6 @@ pub struct AllocatedPort {
 /// A change that the servers request from the scheduler.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct DesiredTransition {
     pub migrate: Option<bool>,
     pub reschedule: Option<bool>,
@@ -167,10 +140,6 @@ pub struct DesiredTransition {
 /// The health of an allocation in its deployment.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct AllocDeploymentStatus {
     pub healthy: Option<bool>,
     /// RFC 3339.
@@ -182,10 +151,6 @@ pub struct AllocDeploymentStatus {
 /// The state of a task.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-#[allow(
-    missing_docs,
-    reason = "the variants are Nomad's, documented in its API reference"
-)]
 pub enum TaskStateKind {
     #[default]
     Pending,
@@ -196,10 +161,6 @@ pub enum TaskStateKind {
 /// The state and the events of a task.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct TaskState {
     pub state: TaskStateKind,
     pub failed: bool,
@@ -216,10 +177,6 @@ pub struct TaskState {
 /// An event of a task. The newest ten are stored, as in Nomad.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct TaskEvent {
     #[serde(rename = "Type")]
     pub event_type: String,
@@ -231,10 +188,6 @@ pub struct TaskEvent {
 /// Details about the decision of the scheduler.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct AllocMetrics {
     pub nodes_evaluated: i64,
     pub nodes_filtered: i64,
@@ -252,10 +205,6 @@ pub struct AllocMetrics {
 /// The score of a node.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct NodeScoreMeta {
     #[serde(rename = "NodeID")]
     pub node_id: String,

@@ -8,10 +8,6 @@ use serde::{Deserialize, Serialize};
 /// The status of a deployment. Nomad's spelling is `cancelled`, but `canceled` for evaluations.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-#[allow(
-    missing_docs,
-    reason = "the variants are Nomad's, documented in its API reference"
-)]
 pub enum DeploymentStatus {
     #[default]
     Running,
@@ -23,7 +19,6 @@ pub enum DeploymentStatus {
 
 impl DeploymentStatus {
     /// Returns whether the deployment is still running.
-    #[must_use]
     pub fn is_active(self) -> bool {
         matches!(self, Self::Running | Self::Paused)
     }
@@ -32,10 +27,6 @@ impl DeploymentStatus {
 /// The rollout of one job version.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct Deployment {
     #[serde(rename = "ID")]
     pub id: String,
@@ -61,10 +52,6 @@ pub struct Deployment {
 /// The rollout of one group.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct DeploymentState {
     pub auto_revert: bool,
     pub auto_promote: bool,

@@ -10,10 +10,6 @@ use super::{AllocMetrics, JobType};
 /// The status of an evaluation. Nomad's spelling is `canceled`, but `cancelled` for deployments.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-#[allow(
-    missing_docs,
-    reason = "the variants are Nomad's, documented in its API reference"
-)]
 pub enum EvalStatus {
     #[default]
     Pending,
@@ -26,10 +22,6 @@ pub enum EvalStatus {
 /// Why an evaluation was created.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[allow(
-    missing_docs,
-    reason = "the variants are Nomad's, documented in its API reference"
-)]
 pub enum EvalTrigger {
     #[default]
     JobRegister,
@@ -54,10 +46,6 @@ pub enum EvalTrigger {
 /// A request to the scheduler.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct Evaluation {
     #[serde(rename = "ID")]
     pub id: String,

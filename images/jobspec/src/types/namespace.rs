@@ -7,10 +7,6 @@ use serde::{Deserialize, Serialize};
 /// A namespace.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct Namespace {
     pub name: String,
     pub description: String,
@@ -22,7 +18,6 @@ pub struct Namespace {
 
 impl Namespace {
     /// Returns the namespace that all clusters have from the beginning.
-    #[must_use]
     pub fn of_the_start() -> Self {
         Self {
             name: "default".to_owned(),
@@ -34,7 +29,6 @@ impl Namespace {
     }
 
     /// Returns whether tasks of this driver are allowed.
-    #[must_use]
     pub fn takes_driver(&self, driver: &str) -> bool {
         let Some(rules) = &self.capabilities else {
             return true;
@@ -50,10 +44,6 @@ impl Namespace {
 /// What the jobs of a namespace can use.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct NamespaceCapabilities {
     pub enabled_task_drivers: Option<Vec<String>>,
     pub disabled_task_drivers: Option<Vec<String>>,

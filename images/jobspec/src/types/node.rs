@@ -8,10 +8,6 @@ use serde::{Deserialize, Serialize};
 /// The status of a node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-#[allow(
-    missing_docs,
-    reason = "the variants are Nomad's, documented in its API reference"
-)]
 pub enum NodeStatus {
     #[default]
     Initializing,
@@ -23,10 +19,6 @@ pub enum NodeStatus {
 /// Whether the scheduler can use a node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-#[allow(
-    missing_docs,
-    reason = "the variants are Nomad's, documented in its API reference"
-)]
 pub enum NodeEligibility {
     #[default]
     Eligible,
@@ -36,10 +28,6 @@ pub enum NodeEligibility {
 /// A registered client.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct Node {
     #[serde(rename = "ID")]
     pub id: String,
@@ -76,10 +64,6 @@ pub struct Node {
 /// How a node is drained. The HTTP API returns the times in RFC 3339.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct DrainStrategy {
     /// The requested duration; 0 for no deadline, and a negative time for an immediate drain.
     pub deadline: Nanos,
@@ -93,10 +77,6 @@ pub struct DrainStrategy {
 /// The status of a drain. Nomad's spelling is `canceled`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-#[allow(
-    missing_docs,
-    reason = "the variants are Nomad's, documented in its API reference"
-)]
 pub enum DrainStatus {
     #[default]
     Draining,
@@ -107,10 +87,6 @@ pub enum DrainStatus {
 /// The last drain of a node, which may still be running.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct LastDrain {
     /// [`Nanos`] since 1970.
     pub started_at: Nanos,
@@ -125,10 +101,6 @@ pub struct LastDrain {
 /// The health of a task driver.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct DriverInfo {
     pub attributes: BTreeMap<String, String>,
     pub detected: bool,
@@ -159,10 +131,6 @@ pub struct NodeResources {
 /// An event of a node. The newest ten are stored.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct NodeEvent {
     pub message: String,
     pub subsystem: String,

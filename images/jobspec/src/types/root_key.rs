@@ -7,10 +7,6 @@ use serde::{Deserialize, Serialize};
 /// here.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct RootKey {
     #[serde(rename = "KeyID")]
     pub key_id: String,

@@ -11,10 +11,6 @@ use super::Allocation;
 /// An instance of a service.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct ServiceInstance {
     #[serde(rename = "ID")]
     pub id: String,
@@ -37,10 +33,6 @@ pub struct ServiceInstance {
 /// A service in a job.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct Service {
     pub name: String,
     pub task_name: String,
@@ -55,10 +47,6 @@ pub struct Service {
 /// A periodic health check of a service.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct ServiceCheck {
     pub name: String,
     /// `http` or `tcp`.
@@ -79,7 +67,6 @@ pub struct ServiceCheck {
 
 impl ServiceCheck {
     /// Returns whether a deployment ignores its result.
-    #[must_use]
     pub fn is_readiness(&self) -> bool {
         self.on_update == "ignore"
     }
@@ -87,7 +74,6 @@ impl ServiceCheck {
 
 /// Returns the port of a service, from its `port`: a label, a number, or a variable such as `${NOMAD_PORT_http}`.
 /// Returns 0 if it has none, and `None` if the allocation has no port with this label.
-#[must_use]
 pub fn service_port(alloc: &Allocation, port: &str) -> Option<u16> {
     let variable = ["${NOMAD_PORT_", "${NOMAD_HOST_PORT_"].into_iter();
     let mut variable = variable.filter_map(|begin| port.strip_prefix(begin)?.strip_suffix('}'));
@@ -102,7 +88,6 @@ pub fn service_port(alloc: &Allocation, port: &str) -> Option<u16> {
 
 /// Returns why Nomad's client cannot register the services of an allocation's group, if one has an unknown port.
 /// Then all tasks of the allocation fail before they start.
-#[must_use]
 pub fn unregistrable_service(alloc: &Allocation) -> Option<String> {
     let groups = alloc.job.iter().flat_map(|job| &job.task_groups);
     let group = groups

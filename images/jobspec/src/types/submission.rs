@@ -7,10 +7,6 @@ use serde::{Deserialize, Serialize};
 /// The source of a version of a job. It is stored so that users can view and edit it.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct JobSubmission {
     pub source: String,
     /// `hcl1`, `hcl2` or `json`.
@@ -26,7 +22,6 @@ pub struct JobSubmission {
 
 impl JobSubmission {
     /// Returns the size of the user's files in bytes.
-    #[must_use]
     pub fn size(&self) -> usize {
         let flags = self.variable_flags.iter().flatten();
         let flags: usize = flags.map(|(key, value)| key.len() + value.len()).sum();

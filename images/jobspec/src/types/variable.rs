@@ -8,10 +8,6 @@ use serde::{Deserialize, Serialize};
 /// A variable.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct Variable {
     pub namespace: String,
     pub path: String,

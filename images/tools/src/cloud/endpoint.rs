@@ -68,7 +68,6 @@ impl Endpoint {
     }
 
     /// Returns the address on which it listens.
-    #[must_use]
     pub fn address(&self) -> SocketAddr {
         self.address
     }
@@ -79,14 +78,12 @@ impl Endpoint {
     }
 
     /// Returns the number of refused requests.
-    #[must_use]
     pub fn refused(&self) -> u64 {
         self.state.refused.load(Ordering::Relaxed)
     }
 
     /// Returns the join text with which agents find these machines. It contains a region and keys, so that agents do
     /// not request them from a metadata service.
-    #[must_use]
     pub fn join_text(&self) -> String {
         let (key, value) = TAG;
         format!(

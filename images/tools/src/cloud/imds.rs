@@ -108,7 +108,6 @@ fn text_at(
 
 impl Machine {
     /// Returns the paths below `latest/` of its metadata service with their texts, without keys.
-    #[must_use]
     pub fn instance_metadata(&self, region: &str) -> BTreeMap<String, String> {
         let host = format!("ip-{}", self.address.to_string().replace('.', "-"));
         let name = match region {

@@ -43,9 +43,6 @@ pub struct ArgumentsError {
 
 /// Parses a join text in go-discover's format (`config.go`): `KEY=VALUE` separated by spaces. Keys and
 /// values that contain spaces or `=` are in double quotes.
-///
-/// # Errors
-/// [`ArgumentsError`].
 pub fn arguments(text: &str) -> Result<BTreeMap<String, String>, ArgumentsError> {
     let failed = |problem: String| ArgumentsError {
         text: text.to_owned(),
@@ -159,9 +156,6 @@ impl Discovery {
 
     /// Returns the private addresses of the machines that match a join text. It is not an error if
     /// there are none.
-    ///
-    /// # Errors
-    /// [`JoinError`].
     pub async fn addresses(&self, text: &str) -> Result<Vec<Ipv4Addr>, JoinError> {
         let arguments = arguments(text)?;
         let argument = |name: &str| arguments.get(name).map(String::as_str).unwrap_or_default();

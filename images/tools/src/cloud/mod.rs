@@ -55,7 +55,6 @@ const ACCOUNT: &str = "000000000000";
 const SEARCHES_ON: Version = Version::new(1, 9, 4);
 
 /// Returns whether an agent stops asking a cloud after its first error.
-#[doc(hidden)]
 pub fn gives_up() -> bool {
     version::followed() < SEARCHES_ON || plant::is(Plant::SearchGivenUp)
 }
@@ -100,7 +99,6 @@ pub struct Machine {
 
 impl Machine {
     /// Returns its ID, which is derived from its name.
-    #[must_use]
     pub fn id(&self) -> String {
         aws_id("i", &self.name)
     }
@@ -142,7 +140,6 @@ pub(crate) enum CloudError {
 }
 
 /// Runs the command. `args` are the arguments after `cloud`.
-#[must_use]
 pub fn run(args: &[String]) -> ExitCode {
     let words: Vec<&str> = args.iter().map(String::as_str).collect();
     let outcome = match words.as_slice() {

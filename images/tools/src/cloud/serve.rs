@@ -43,7 +43,6 @@ pub struct AwsRequest {
 
 impl AwsRequest {
     /// Returns a request; `None` if a part of it is invalid.
-    #[must_use]
     pub fn new(
         from: IpAddr,
         method: &str,
@@ -144,7 +143,6 @@ impl std::fmt::Debug for Responder {
 
 impl Responder {
     /// Creates a responder for these machines, with new keys.
-    #[must_use]
     pub fn new(cloud: Cloud) -> Self {
         Self {
             sessions: cloud.machines.iter().map(|_| Session::new()).collect(),
@@ -154,7 +152,6 @@ impl Responder {
     }
 
     /// Answers a request to the metadata service.
-    #[must_use]
     pub fn metadata(&self, request: &AwsRequest) -> Answer {
         let IpAddr::V4(from) = request.from.to_canonical() else {
             return Answer::text(StatusCode::NOT_FOUND, "");
@@ -167,7 +164,6 @@ impl Responder {
     }
 
     /// Answers a request to EC2.
-    #[must_use]
     pub fn ec2(&self, request: &AwsRequest) -> Answer {
         ec2::answer(self, request)
     }

@@ -36,7 +36,6 @@ pub struct Request<'a> {
 }
 
 /// Returns the headers that authenticate a request. `time` has the form `20150830T123600Z`.
-#[must_use]
 pub fn headers(
     request: &Request<'_>,
     keys: &Keys<'_>,
@@ -164,7 +163,6 @@ impl<'a> Signature<'a> {
 }
 
 /// Escapes everything except letters, digits and `-_.~`, as AWS requires.
-#[must_use]
 pub fn escaped(text: &str) -> String {
     rehearse_hcl::percent_encode(text, &[])
 }

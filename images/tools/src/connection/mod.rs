@@ -23,7 +23,6 @@ pub struct Caller {
 
 impl Caller {
     /// Returns whether the certificate is for `<role>.<region>.nomad`.
-    #[must_use]
     pub fn is(&self, role: &str, region: &str) -> bool {
         let wanted = format!("{role}.{region}.nomad");
         self.names

@@ -78,7 +78,6 @@ pub enum TlsError {
 
 impl TlsError {
     /// Returns whether the authority's file is the one that cannot be used.
-    #[must_use]
     pub fn is_of_authority(&self) -> bool {
         matches!(self, Self::Read { key, .. } | Self::Content { key, .. } if *key == "ca_file")
     }
@@ -127,7 +126,6 @@ impl Tls {
         Ok(())
     }
 
-    #[must_use]
     pub fn settings(&self) -> &TlsSettings {
         &self.settings
     }
@@ -143,13 +141,11 @@ impl Tls {
     }
 
     /// Returns the configuration for outgoing RPC.
-    #[doc(hidden)]
     pub fn client(&self) -> Arc<ClientConfig> {
         Arc::clone(&self.material().client)
     }
 
     /// Returns the name that must be in servers' certificates.
-    #[doc(hidden)]
     pub fn server_name(&self) -> String {
         format!("server.{}.nomad", self.settings.region)
     }

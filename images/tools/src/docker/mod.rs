@@ -16,13 +16,10 @@ mod proxy;
 
 use std::process::ExitCode;
 
-#[doc(hidden)]
 pub use engine::{Engine, EngineError};
-#[doc(hidden)]
 pub use frames::{Frames, Stream};
 pub use proxy::{allows_capability, allows_security_option};
 
-#[doc(hidden)]
 pub use crate::tools::net::egress::BlockedEgress;
 use crate::workload::say;
 
@@ -32,13 +29,10 @@ pub const CLIENT: &str = "rehearse.client";
 pub const SHARED_VOLUME: &str = "cluster.";
 /// Prefix of the names of a client's volumes that take the place of its folders. Any user may write to them, and to
 /// those of the cluster.
-#[doc(hidden)]
 pub const SUBSTITUTE_VOLUME: &str = "substitute.";
 /// Label of a client whose tasks reach only their cluster. Its value lists the exceptions, as `NAME:IP,NAME:IP`.
-#[doc(hidden)]
 pub const CLOSED: &str = "rehearse.closed";
 /// Label of a container that runs `net egress`, and so logs what its network blocks.
-#[doc(hidden)]
 pub const WATCHES_EGRESS: &str = "rehearse.egress";
 /// Label of all objects of a cluster: the run that created them.
 pub const RUN: &str = "rehearse.run";
@@ -65,7 +59,6 @@ pub const ENGINE_VERSION: &str = "REHEARSE_ENGINE_VERSION";
 /// The name of the socket in these folders.
 pub const SOCKET: &str = "docker.sock";
 /// The name of a file in these folders: the addresses that the client's tasks are cut off from, as a JSON list.
-#[doc(hidden)]
 pub const CUTS: &str = "cuts.json";
 
 const USAGE: &str = "usage: docker proxy -run RUN -network NAME -image IMAGE [-no-pull]
@@ -78,7 +71,6 @@ const USAGE: &str = "usage: docker proxy -run RUN -network NAME -image IMAGE [-n
 pub const DNS: &str = "rehearse.dns";
 
 /// Runs this part of the program. `args` are the arguments after `docker`.
-#[must_use]
 pub fn run(args: &[String]) -> ExitCode {
     let outcome = match args.split_first() {
         Some((word, rest)) if word == "proxy" => proxy::run(rest),

@@ -100,7 +100,6 @@ pub struct Grants {
 impl Grants {
     /// Tries everything. If it is allowed, a netem queue without effect stays on the loopback
     /// interface.
-    #[must_use]
     pub fn perform() -> Self {
         Self {
             architecture: std::env::consts::ARCH.to_owned(),
@@ -120,7 +119,6 @@ impl Grants {
 }
 
 /// Prints the result as a line of JSON.
-#[must_use]
 pub fn main() -> ExitCode {
     use std::io::Write as _;
     let line = serde_json::to_string(&Grants::perform()).expect("plain data becomes JSON");

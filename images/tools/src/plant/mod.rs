@@ -47,12 +47,10 @@ impl Plant {
         row.expect("all defects are in the table")
     }
 
-    #[must_use]
     pub fn name(self) -> &'static str {
         self.row().name
     }
 
-    #[must_use]
     pub fn effect(self) -> &'static str {
         self.row().effect
     }
@@ -66,7 +64,6 @@ pub fn plant(plant: Plant) {
 }
 
 /// Returns the enabled defect, if there is one.
-#[must_use]
 pub fn planted() -> Option<Plant> {
     if let Some(plant) = trial::PLANTED.get() {
         return Some(plant);
@@ -75,13 +72,11 @@ pub fn planted() -> Option<Plant> {
 }
 
 /// Returns whether this defect is enabled.
-#[must_use]
 pub fn is(plant: Plant) -> bool {
     planted() == Some(plant)
 }
 
 /// Enables defects during a test, only on its thread. The tests of other crates use it too.
-#[doc(hidden)]
 pub mod trial {
     use std::cell::Cell;
 
@@ -92,7 +87,6 @@ pub mod trial {
     }
 
     /// Disables the defect when it is dropped.
-    #[must_use]
     pub struct Planted(());
 
     /// Enables a defect.

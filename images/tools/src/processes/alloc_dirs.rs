@@ -19,7 +19,6 @@ const RECORDS: &str = "alloc-dirs";
 const PARENTS: [&str; 2] = ["/var/tmp", "/tmp"];
 
 /// Returns the short directory that `alloc` in a client's data directory links to.
-#[must_use]
 pub fn short_alloc_dir(data_dir: &Path) -> Option<PathBuf> {
     own_target(&data_dir.join("alloc"))
 }

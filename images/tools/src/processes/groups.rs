@@ -10,14 +10,12 @@ use std::path::{Path, PathBuf};
 pub const GROUPS: &str = "groups";
 
 /// Returns the folders of a run's control groups.
-#[must_use]
 pub fn group_folders(run: &Path) -> Vec<PathBuf> {
     let text = fs::read_to_string(run.join(GROUPS)).unwrap_or_default();
     text.lines().map(PathBuf::from).collect()
 }
 
 /// Returns the control groups of the agent in a folder; none if it has none.
-#[must_use]
 pub fn groups(agent: &Path) -> Vec<PathBuf> {
     let (Some(run), Some(name)) = (agent.parent(), agent.file_name()) else {
         return Vec::new();

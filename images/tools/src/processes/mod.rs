@@ -32,7 +32,6 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 
 pub use alloc_dirs::{ensure_short_alloc_dir, remove_short_alloc_dirs, short_alloc_dir};
-#[doc(hidden)]
 pub use groups::make_group;
 pub use groups::{GROUPS, group_folders, groups, remove_groups};
 pub use guard::guard;
@@ -70,7 +69,6 @@ pub struct AgentProcess {
 
 impl AgentProcess {
     /// Returns the process in a folder.
-    #[must_use]
     pub fn new(folder: impl Into<PathBuf>) -> Self {
         Self {
             folder: folder.into(),
@@ -78,12 +76,10 @@ impl AgentProcess {
     }
 
     /// Returns the path of its output.
-    #[must_use]
     pub fn log(&self) -> PathBuf {
         self.folder.join("log")
     }
 
-    #[must_use]
     pub fn state(&self) -> State {
         if self.is_locked(FlockArg::LockSharedNonblock) {
             let frozen = self.agent().and_then(|agent| ProcessStat::of(agent.pid));
@@ -105,7 +101,6 @@ impl AgentProcess {
     }
 
     /// Returns the ID of the process, if it is running.
-    #[must_use]
     pub fn pid(&self) -> Option<i32> {
         self.agent().map(|agent| agent.pid)
     }

@@ -47,7 +47,6 @@ PATH...`, `namespaces in FOLDER net|data ...` or `namespaces in|own FOLDER -- CO
 ";
 
 /// Runs this part of the program.
-#[must_use]
 pub fn namespaces(args: &[String]) -> ExitCode {
     let words: Vec<&str> = args.iter().map(String::as_str).collect();
     let done = match words.as_slice() {

@@ -5,7 +5,6 @@ use std::process::ExitCode;
 
 pub const HOLDER: &str = "namespaces";
 
-#[must_use]
 pub fn namespaces(_: &[String]) -> ExitCode {
     crate::usage("only Linux has namespaces", "")
 }

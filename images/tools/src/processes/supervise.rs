@@ -20,7 +20,6 @@ use crate::proc::ProcessStat;
 pub(crate) const SUPERVISOR: &str = "REHEARSE_SUPERVISOR";
 
 /// Runs this part of the program. It prints `started` after the command was started, or the error.
-#[must_use]
 pub fn supervise(args: &[String]) -> ExitCode {
     let (address, args) = match args {
         [flag, address, args @ ..] if flag == "-address" => (Some(address.as_str()), args),

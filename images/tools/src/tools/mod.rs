@@ -5,7 +5,6 @@ mod client_state;
 mod data;
 mod df;
 pub(crate) mod net;
-#[doc(hidden)]
 pub mod unit;
 
 use std::process::ExitCode;
@@ -15,7 +14,6 @@ pub const OTHER_NAMES: &[&str] = &["df"];
 
 /// Returns the process's arguments. If the program was called by one of its other names, this name
 /// comes first. (An emulator passes the path instead of the name, which works, too.)
-#[must_use]
 pub fn arguments() -> Vec<String> {
     // The path may not be valid UTF-8.
     arguments_of(std::env::args_os().map(|arg| arg.to_string_lossy().into_owned()))
@@ -34,31 +32,26 @@ pub fn arguments_of(mut args: impl Iterator<Item = String>) -> Vec<String> {
 }
 
 /// Runs `net`: isolates this network namespace from addresses, heals it, and prints its state.
-#[must_use]
 pub fn net(args: &[String]) -> ExitCode {
     report(net::run(args))
 }
 
 /// Runs `after`: waits for addresses, and then runs another command.
-#[must_use]
 pub fn after(args: &[String]) -> ExitCode {
     report(after::run(args).map(|never| match never {}))
 }
 
 /// Runs `client-state`: prints the stored state of a client of real Nomad, and the starts of all processes.
-#[must_use]
 pub fn client_state(args: &[String]) -> ExitCode {
     report(client_state::run(args))
 }
 
 /// Runs `data`: changes an agent's data as a fault does.
-#[must_use]
 pub fn data(args: &[String]) -> ExitCode {
     report(data::run(args))
 }
 
 /// Runs `df -kP PATH...`, from which Nomad reads the size of a client's disk.
-#[must_use]
 pub fn df(args: &[String]) -> ExitCode {
     report(df::run(args))
 }

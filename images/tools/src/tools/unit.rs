@@ -28,7 +28,6 @@ enum Then {
     Start,
 }
 
-#[must_use]
 pub fn run(args: &[String]) -> ExitCode {
     let [folder, _, program, args @ ..] = args else {
         return crate::usage("wrong arguments", "expected `unit FOLDER -- COMMAND`\n");

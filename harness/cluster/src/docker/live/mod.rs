@@ -54,7 +54,6 @@ pub struct Docker {
 
 impl Docker {
     /// Raises the time limits for the engine's answers, for a slow machine.
-    #[must_use]
     pub fn waiting_at_least(mut self, limit: Option<Duration>) -> Self {
         for client in [&mut self.client, &mut self.patient] {
             client.set_timeout(client.timeout().max(limit.unwrap_or_default()));

@@ -29,7 +29,6 @@ const INOTIFY_WATCHES: u64 = 524_288;
 const INOTIFY_INSTANCES: u64 = 512;
 
 /// Returns the findings for all that was seen.
-#[must_use]
 pub fn judge(evidence: &Evidence) -> Vec<DoctorFinding> {
     let mut findings = Vec::new();
     match &evidence.engine {

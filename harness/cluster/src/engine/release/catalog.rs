@@ -85,7 +85,6 @@ pub enum Unavailable {
 
 impl Unavailable {
     /// Returns a command that works.
-    #[must_use]
     pub fn hint(&self) -> String {
         match self {
             Self::NoBuild { arch, .. } => format!(
@@ -101,14 +100,12 @@ impl Unavailable {
 }
 
 /// Returns the newest version of the Community Edition in the table.
-#[must_use]
 pub fn newest() -> Version {
     let (major, minor, patch) = LAST_PATCHES[LAST_PATCHES.len() - 1];
     Version::new(major, minor, patch)
 }
 
 /// Returns the last patch of each minor version of the Community Edition, oldest first.
-#[must_use]
 pub fn last_patches() -> Vec<Version> {
     LAST_PATCHES
         .iter()
@@ -118,7 +115,6 @@ pub fn last_patches() -> Vec<Version> {
 
 /// Returns whether the table contains the minor version. Newer ones may exist, but only the server
 /// knows.
-#[must_use]
 pub fn is_known(version: &Version) -> bool {
     let mut lines = LAST_PATCHES.iter();
     lines.any(|&(major, minor, _)| (major, minor) == (version.major, version.minor))
@@ -135,7 +131,6 @@ pub fn available(version: &Version, arch: Arch) -> Result<(), Unavailable> {
 }
 
 /// Returns the known versions near one that does not exist.
-#[must_use]
 pub fn nearest(version: &Version) -> String {
     let mut known = last_patches();
     // A mirror may lack a known version.

@@ -466,7 +466,6 @@ fn check_status(url: &str, response: &Response) -> Result<(), DownloadError> {
 }
 
 /// Returns an address without the user and password, so that it can be printed.
-#[must_use]
 pub fn shown(url: &str) -> String {
     match url.split_once("://") {
         Some((scheme, rest)) => {

@@ -33,7 +33,6 @@ const NOMAD: &str = "nomad";
 impl ReleaseSource {
     /// Reads the settings from the environment: `REHEARSE_RELEASES` (base address, for mirrors),
     /// `REHEARSE_RELEASE_KEY` (a file), `REHEARSE_RELEASE_KEY_ADDRESS`, `XDG_CACHE_HOME`.
-    #[must_use]
     pub fn from_env() -> Self {
         let cache = path_variable("XDG_CACHE_HOME")
             .filter(|cache| cache.is_absolute())
@@ -52,13 +51,11 @@ impl ReleaseSource {
     }
 
     /// Returns the program of a release if it is in the cache. Does not use the network.
-    #[must_use]
     pub fn cached(&self, version: &Version, arch: Arch) -> Option<PathBuf> {
         self.cached_product(NOMAD, version, arch)
     }
 
     /// Returns the cached versions for an architecture, oldest first.
-    #[must_use]
     pub fn cached_versions(&self, arch: Arch) -> Vec<Version> {
         let folder = self.releases_of(NOMAD).ok();
         let entries = folder.and_then(|folder| fs::read_dir(folder).ok());

@@ -203,14 +203,11 @@ pub enum ReleaseError {
 
 impl ReleaseError {
     /// Returns whether the server lacks a release that `rehearse` chooses by itself, and that therefore exists.
-    #[doc(hidden)]
-    #[must_use]
     pub fn is_gap_in_mirror(&self) -> bool {
         matches!(self, Self::NoSuchVersion { version, .. } if [DEFAULT_VERSION, newest()].contains(version))
     }
 
     /// Returns the command that fixes it, if there is one.
-    #[must_use]
     pub fn hint(&self) -> Option<String> {
         const ANOTHER_KEY: &str = "curl -o key.asc https://www.hashicorp.com/.well-known/pgp-key.txt    # then --release-key key.asc";
         const ANOTHER_MIRROR: &str = "rehearse up --releases URL    # another mirror";

@@ -167,7 +167,6 @@ impl From<SnapshotError> for UpError {
 
 impl UpError {
     /// Returns the command that fixes it.
-    #[must_use]
     pub fn hint(&self) -> Option<String> {
         match self {
             Self::Spec(error) => error.hint(),
@@ -275,7 +274,6 @@ fn unready_text(
 }
 
 /// Returns the cause if security groups block ports that every cluster needs.
-#[must_use]
 pub fn blocking_rule(closed: &[String]) -> &'static str {
     let closed_for = |from: Role, port: u16| is_closed(closed, from, Role::Server, port);
     if closed_for(Role::Server, RPC_PORT) || closed_for(Role::Server, SERF_PORT) {

@@ -81,8 +81,6 @@ impl LocalCluster {
     }
 
     /// Returns why this cluster cannot test the jobs that need Consul, or Vault.
-    #[doc(hidden)]
-    #[must_use]
     pub fn why_unusable(&self, product: Product) -> Option<&str> {
         self.stored
             .unusable

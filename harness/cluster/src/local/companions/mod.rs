@@ -322,8 +322,6 @@ impl LocalCluster {
     }
 
     /// Returns e.g. `Consul 1.8.7 and Vault 1.21.4`.
-    #[doc(hidden)]
-    #[must_use]
     pub fn companions_label(&self) -> Option<String> {
         let all = [Product::Consul, Product::Vault]
             .into_iter()

@@ -46,7 +46,6 @@ impl ClusterFolderError {
     }
 
     /// Returns the command that fixes it.
-    #[must_use]
     pub fn hint(&self) -> Option<String> {
         match self {
             Self::Absent { .. } => Some("rehearse ls    # or: rehearse up".to_owned()),

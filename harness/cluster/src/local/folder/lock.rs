@@ -61,9 +61,6 @@ impl StateRoot {
 
     /// Like [`Self::lock`], but returns `None` if the disk does not allow a new lock, e.g. because it
     /// is read-only.
-    ///
-    /// # Errors
-    /// [`ClusterFolderError::Busy`] and [`ClusterFolderError::Absent`].
     pub fn lock_if_possible(&self, name: &str) -> Result<Option<ClusterLock>, ClusterFolderError> {
         match self.lock(name) {
             Ok(lock) => Ok(Some(lock)),

@@ -65,13 +65,11 @@ pub struct StateRoot(PathBuf);
 
 impl StateRoot {
     /// Returns the folder at this path. It may not exist yet.
-    #[must_use]
     pub fn new(path: impl Into<PathBuf>) -> Self {
         Self(path.into())
     }
 
     /// Returns a cluster's folder. It may not exist.
-    #[must_use]
     pub fn cluster(&self, name: &str) -> ClusterFolder {
         ClusterFolder {
             name: name.to_owned(),
@@ -110,12 +108,10 @@ pub struct ClusterFolder {
 
 impl ClusterFolder {
     /// Returns the cluster's name.
-    #[must_use]
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    #[must_use]
     pub fn path(&self) -> &Path {
         &self.path
     }
@@ -126,7 +122,6 @@ impl ClusterFolder {
     }
 
     /// Returns whether it exists.
-    #[must_use]
     pub fn exists(&self) -> bool {
         self.path.exists()
     }
@@ -279,7 +274,6 @@ impl ClusterFolder {
     }
 
     /// Returns the path of the authority of Consul and Vault.
-    #[must_use]
     pub fn companions_authority(&self) -> PathBuf {
         self.path.join("tls/companions-ca.pem")
     }
@@ -344,7 +338,6 @@ impl ClusterFolder {
     }
 
     /// Returns the path of the journal, which lists what runs have changed and not undone yet.
-    #[must_use]
     pub fn journal(&self) -> PathBuf {
         self.path.join("heal.journal")
     }

@@ -46,7 +46,6 @@ pub struct AgentRecord {
 
 impl AgentRecord {
     /// Returns the public information about it, with the address of its API on the engine's machine.
-    #[must_use]
     pub fn info(&self) -> AgentInfo {
         let (address, port) = match self.api_port {
             0 => (self.plan.address, HTTP_PORT),
@@ -143,13 +142,11 @@ fn no_containers_by_default() -> Option<String> {
 
 impl ClusterRecord {
     /// Returns the current version of the format.
-    #[must_use]
     pub fn schema() -> u32 {
         SCHEMA
     }
 
     /// Returns the images of its agents, of their upgrades and of its tools.
-    #[must_use]
     pub fn images(&self) -> Vec<String> {
         let agents = self.agents.iter().map(|agent| agent.image.clone());
         let next = self.next.iter().flat_map(|next| next.programs.values());

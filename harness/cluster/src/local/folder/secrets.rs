@@ -124,7 +124,6 @@ impl ClusterFolder {
     }
 
     /// Returns whether there is a management token.
-    #[must_use]
     pub fn has_token(&self) -> bool {
         self.token_file().exists()
     }
@@ -149,13 +148,11 @@ impl ClusterFolder {
     }
 
     /// Returns the path of the file with the management token.
-    #[must_use]
     pub fn token_file(&self) -> PathBuf {
         self.path.join("management.token")
     }
 
     /// Returns the paths of the files that command lines need.
-    #[must_use]
     pub fn cli_files(&self, region: &str) -> CliFiles {
         let (certificate, key) = tls::leaf_files(region, LeafKind::Cli);
         let tls = self.tls_folder();

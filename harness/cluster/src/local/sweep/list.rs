@@ -66,9 +66,6 @@ pub struct ClusterSummary {
 }
 
 /// Returns all clusters of this engine, and those of which only a folder is left.
-///
-/// # Errors
-/// [`SweepError`].
 pub async fn list(
     docker: &dyn AgentRuntime,
     root: &StateRoot,

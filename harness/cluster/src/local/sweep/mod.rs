@@ -53,7 +53,6 @@ pub enum SweepError {
 
 impl SweepError {
     /// Returns the command that fixes it.
-    #[must_use]
     pub fn hint(&self) -> Option<String> {
         match self {
             Self::Docker(error) => error.hint(),

@@ -58,7 +58,6 @@ pub enum MachineError {
 
 impl MachineError {
     /// Returns a hint for the user.
-    #[must_use]
     pub fn hint(&self) -> Option<String> {
         match self {
             Self::Refused(error) => Some(error.hint()),

@@ -101,13 +101,11 @@ impl LiveMachines {
     }
 
     /// Returns the description of the cluster.
-    #[must_use]
     pub fn attachment(&self) -> &AwsClusterDescription {
         &self.attachment
     }
 
     /// Returns the timeouts.
-    #[must_use]
     pub fn waits(&self) -> &AwsTimeouts {
         &self.script_runner.waits
     }
@@ -117,7 +115,6 @@ impl LiveMachines {
     }
 
     /// Returns the changes that are not undone yet, newest first.
-    #[must_use]
     pub fn unhealed(&self) -> Vec<MachineJournalEntry> {
         self.journal().unhealed()
     }
@@ -148,9 +145,6 @@ impl LiveMachines {
     }
 
     /// Returns an error if one of the machines must not be changed.
-    ///
-    /// # Errors
-    /// [`MachineError::Refused`].
     pub fn permit(&self, discovery: &MachineDiscovery) -> Result<(), MachineError> {
         let reasons = discovery.refusals();
         if reasons.is_empty() {
@@ -266,9 +260,6 @@ impl LiveMachines {
     }
 
     /// Stops an agent's machine. The agent gets SIGTERM, and the disk is kept.
-    ///
-    /// # Errors
-    /// [`MachineError`].
     pub async fn stop(&self, agent: &AgentName) -> Result<(), MachineError> {
         let machine = self.machine(agent).await?;
         self.about_to(agent, MachineChange::Stop)?;
@@ -288,9 +279,6 @@ impl LiveMachines {
 
     /// Starts an agent's machine if it is stopped, or the service on it if it is running. If it is
     /// still stopping, waits for that first. Returns the machine with its new public address.
-    ///
-    /// # Errors
-    /// [`MachineError`].
     pub async fn start(&self, agent: &AgentName) -> Result<Ec2Instance, MachineError> {
         let mut machine = self.machine_to_heal(agent).await.inspect_err(|_| {
             self.stop_renewing(agent, ScriptedFault::Kill);
@@ -349,9 +337,6 @@ impl LiveMachines {
 
     /// Like [`LiveMachines::start`], but always starts the service on a running machine, because the agent
     /// may have ended for another reason than a recorded change.
-    ///
-    /// # Errors
-    /// [`MachineError`].
     pub async fn start_all(&self, agent: &AgentName) -> Result<Ec2Instance, MachineError> {
         let before = self.machine(agent).await?;
         self.forget_healed_stop(agent, &before)?;
@@ -366,9 +351,6 @@ impl LiveMachines {
 
     /// Records that an agent's node is about to be drained with Nomad's API (`draining`), or that this
     /// was undone.
-    ///
-    /// # Errors
-    /// [`MachineError`].
     pub async fn record_drain(
         &self,
         agent: &AgentName,
@@ -383,9 +365,6 @@ impl LiveMachines {
 
     /// Reboots an agent's machine, and waits until EC2 reports it as running (which it does all the
     /// time).
-    ///
-    /// # Errors
-    /// [`MachineError`].
     pub async fn reboot(&self, agent: &AgentName) -> Result<(), MachineError> {
         let machine = self.machine(agent).await?;
         self.about_to(agent, MachineChange::Reboot)?;
@@ -395,9 +374,6 @@ impl LiveMachines {
     }
 
     /// Terminates an agent's machine. Only Terraform can create a new one.
-    ///
-    /// # Errors
-    /// [`MachineError`].
     pub async fn terminate(&self, agent: &AgentName) -> Result<(), MachineError> {
         let machine = self.machine(agent).await?;
         self.about_to(agent, MachineChange::Terminate)?;
@@ -423,9 +399,6 @@ impl LiveMachines {
     }
 
     /// Removes an entry from the journal that cannot be undone here.
-    ///
-    /// # Errors
-    /// [`MachineError::Journal`].
     pub fn forget(&self, entry: &MachineJournalEntry) -> Result<(), MachineError> {
         Ok(self.journal().healed(entry.number)?)
     }

@@ -57,9 +57,6 @@ impl LiveMachines {
     }
 
     /// Kills an agent's process. It is not restarted until [`LiveMachines::start`].
-    ///
-    /// # Errors
-    /// [`MachineError`].
     pub async fn kill(&self, agent: &AgentName) -> Result<(), MachineError> {
         self.end_process(agent, scripts::KILL).await.map(drop)
     }
@@ -80,9 +77,6 @@ impl LiveMachines {
     }
 
     /// Freezes an agent's process.
-    ///
-    /// # Errors
-    /// [`MachineError`].
     pub async fn pause(&self, agent: &AgentName) -> Result<(), MachineError> {
         self.inject(
             agent,
@@ -95,9 +89,6 @@ impl LiveMachines {
     }
 
     /// Lets a frozen process continue.
-    ///
-    /// # Errors
-    /// [`MachineError`].
     pub async fn resume(&self, agent: &AgentName) -> Result<(), MachineError> {
         self.undo_scripted(agent, ScriptedFault::Pause).await?;
         self.record_undone(agent, |done| *done == MachineChange::Pause)
@@ -105,9 +96,6 @@ impl LiveMachines {
 
     /// Drops packets between an agent's machine and these addresses, in addition to those that are
     /// already blocked.
-    ///
-    /// # Errors
-    /// [`MachineError`].
     pub async fn isolate(&self, agent: &AgentName, peers: &[Ipv4Addr]) -> Result<(), MachineError> {
         let peers = add_blocked_peers(self.unhealed(), agent, peers);
         let script = scripts::isolate(&peers);
@@ -122,9 +110,6 @@ impl LiveMachines {
     }
 
     /// Undoes all calls of [`LiveMachines::isolate`].
-    ///
-    /// # Errors
-    /// [`MachineError`].
     pub async fn rejoin(&self, agent: &AgentName) -> Result<(), MachineError> {
         self.undo_scripted(agent, ScriptedFault::Isolate).await?;
         self.record_undone(agent, |done| matches!(done, MachineChange::Isolate { .. }))
@@ -227,7 +212,6 @@ impl LiveMachines {
 
     /// Looks on the machines for faults that the journal lacks, because another computer has made them. Also returns the
     /// agents whose machines could not be searched.
-    #[doc(hidden)]
     pub async fn find_unrecorded(
         &self,
         discovery: &MachineDiscovery,
@@ -274,7 +258,6 @@ impl LiveMachines {
     }
 
     /// Undoes a fault from [`LiveMachines::find_unrecorded`].
-    #[doc(hidden)]
     pub async fn undo_unrecorded(
         &self,
         agent: &AgentName,

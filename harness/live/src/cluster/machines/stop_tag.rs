@@ -66,7 +66,6 @@ impl LiveMachines {
     }
 
     /// Does [`LiveMachines::forget_healed_stop`] for all machines.
-    #[doc(hidden)]
     pub fn forget_healed_stops(&self, discovery: &MachineDiscovery) -> Result<(), MachineError> {
         for agent in &self.attachment.agents {
             if let Some(machine) = discovery.instance(&agent.name) {

@@ -118,7 +118,6 @@ impl LiveMachines {
     }
 
     /// Cancels the commands whose end this computer has not seen.
-    #[doc(hidden)]
     pub async fn cancel_commands(&self) {
         let script_runner = &self.script_runner;
         for file in script_runner
@@ -139,9 +138,6 @@ impl LiveMachines {
     }
 
     /// Runs a script on an agent's machine. It is an error if the script fails.
-    ///
-    /// # Errors
-    /// [`MachineError`].
     pub async fn run(
         &self,
         agent: &AgentName,
@@ -152,9 +148,6 @@ impl LiveMachines {
     }
 
     /// Runs a script on an agent's machine and returns its result, even if it fails.
-    ///
-    /// # Errors
-    /// [`MachineError`].
     pub async fn exec(
         &self,
         agent: &AgentName,

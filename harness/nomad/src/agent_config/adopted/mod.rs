@@ -83,7 +83,6 @@ pub(super) fn tree(
 }
 
 /// Returns the keys whose values differ from the original configuration.
-#[must_use]
 pub fn substitutions(
     adopted: &Adopted,
     spec: &ClusterSpec,

@@ -50,7 +50,6 @@ enum Form {
 }
 
 /// Parses a reply of `agent/self`; `None` if it contains no configuration.
-#[must_use]
 pub fn parse_agent_self(answer: &Value) -> Option<ReportedConfig> {
     let config = &answer["config"];
     let server = config["Server"]["Enabled"].as_bool();
@@ -108,7 +107,6 @@ pub fn remove_reported(config: &mut Value) {
 }
 
 /// Returns whether [`parse_agent_self`] reads a key as it is. Its value is then no secret.
-#[must_use]
 pub fn is_reported(key: &str) -> bool {
     static KEYS: LazyLock<BTreeSet<String>> = LazyLock::new(|| {
         let parts = [AGENT, SERVER, CLIENT].into_iter().flatten();
@@ -209,7 +207,6 @@ fn number(value: &Value) -> Option<Value> {
 }
 
 /// Formats a duration as in configuration files: `5m`, not `5m0s`.
-#[must_use]
 pub fn format_duration(nanos: i64) -> String {
     let mut text = duration::format(nanos);
     for (long, short) in [("m0s", 2), ("h0m", 2)] {

@@ -17,13 +17,11 @@ pub struct SharedAddress(Arc<Mutex<SocketAddr>>);
 
 impl SharedAddress {
     /// Starts with this address.
-    #[must_use]
     pub fn new(address: SocketAddr) -> Self {
         Self(Arc::new(Mutex::new(address)))
     }
 
     /// Returns the current address.
-    #[must_use]
     pub fn address(&self) -> SocketAddr {
         *self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -137,14 +137,12 @@ const UNTRUSTED_AGENT: &str = "invalid peer certificate";
 impl ApiError {
     /// Returns whether the agent refused the connection with a TLS alert, e.g. because of the client's certificate. A
     /// closed port or an interrupted connection is not a refusal.
-    #[must_use]
     pub fn is_tls_refusal(&self) -> bool {
         matches!(self, Self::Unreachable { reason, .. } | Self::Broken { reason, .. }
             if reason.starts_with(REFUSED_BY_AGENT))
     }
 
     /// Returns why this client did not accept the agent's certificate, if that is the error.
-    #[must_use]
     pub fn certificate_problem(&self) -> Option<&str> {
         match self {
             Self::Unreachable { reason, .. } if reason.starts_with(UNTRUSTED_AGENT) => Some(reason),
@@ -155,7 +153,6 @@ impl ApiError {
     /// Returns whether the same call may succeed a moment later, e.g. if there is no leader yet, the
     /// connection was interrupted, or a server has just stopped. It does not say whether a write was
     /// executed.
-    #[must_use]
     pub fn is_retryable(&self) -> bool {
         match self {
             Self::NoServer | Self::BadAddress { .. } | Self::BadPem { .. } | Self::Client(_) => {
@@ -173,7 +170,6 @@ impl ApiError {
     }
 
     /// Returns whether the call certainly changed nothing, because the agent never executed it.
-    #[must_use]
     pub fn surely_not_applied(&self) -> bool {
         match self {
             Self::NoServer
@@ -190,7 +186,6 @@ impl ApiError {
     }
 
     /// Returns the HTTP status, if the agent replied.
-    #[must_use]
     pub fn status(&self) -> Option<u16> {
         match self {
             Self::Status { status, .. } => Some(*status),
@@ -200,7 +195,6 @@ impl ApiError {
 
     /// Returns whether the agent does not know the token: status 403, or 400 for calls about snapshots
     /// (`nomad/operator_endpoint.go`: `ErrTokenNotFound`).
-    #[must_use]
     pub fn is_unknown_token(&self) -> bool {
         let words = self.body().unwrap_or_default();
         match self.status() {
@@ -224,13 +218,11 @@ impl ApiError {
 
     /// Returns whether another server may reply differently now: this server has a problem, or has just
     /// started and has not received the token yet.
-    #[must_use]
     pub fn is_of_this_server(&self) -> bool {
         self.is_retryable() || self.is_unknown_token()
     }
 
     /// Returns the agent's message, if it replied.
-    #[must_use]
     pub fn body(&self) -> Option<&str> {
         match self {
             Self::Status { body, .. } | Self::Decode { body, .. } => Some(body),

@@ -20,14 +20,11 @@ pub struct LiveAgent {
 
 impl Api {
     /// Makes this the client of an agent of a live cluster.
-    #[doc(hidden)]
     pub fn use_live_agent(&mut self, agent: LiveAgent) {
         self.live = Some(agent);
     }
 
     /// Returns a client that stands for an agent which cannot be reached itself.
-    #[doc(hidden)]
-    #[must_use]
     pub fn shared(&self) -> Self {
         Self {
             is_shared: true,
@@ -36,15 +33,11 @@ impl Api {
     }
 
     /// Returns whether another agent may answer.
-    #[doc(hidden)]
-    #[must_use]
     pub fn is_shared(&self) -> bool {
         self.is_shared
     }
 
     /// Returns the variables that lead the `nomad` command to this agent.
-    #[doc(hidden)]
-    #[must_use]
     pub fn address_variables(&self) -> Vec<(&'static str, String)> {
         let (Some(place), Ok(url)) = (self.place(), reqwest::Url::parse(&self.addr)) else {
             return vec![("NOMAD_ADDR", self.addr.to_string())];

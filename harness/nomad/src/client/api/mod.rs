@@ -173,7 +173,6 @@ impl Api {
     }
 
     /// From now on, uses HTTP without TLS, or with it again. This also applies to clones.
-    #[doc(hidden)]
     pub fn set_plain(&self, is_plain: bool) {
         self.is_plain.store(is_plain, Ordering::Relaxed);
     }
@@ -197,9 +196,6 @@ impl Api {
 
     /// Returns the agent's certificate (DER). For an existing connection, this is the certificate at
     /// the time when it was made.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn certificate_served(&self) -> Result<Vec<u8>, ApiError> {
         let request = Exchange::new("GET", "status/leader?stale");
         let (answer, response) = self.open(&request, self.timeout_for(&request.path)).await?;
@@ -213,7 +209,6 @@ impl Api {
     }
 
     /// Returns a client with this token.
-    #[must_use]
     pub fn with_token(&self, token: Token) -> Self {
         Self {
             token: Some(token),
@@ -223,7 +218,6 @@ impl Api {
 
     /// Returns a client for agents without containers: the jobs that it registers use the built-in
     /// program at this path.
-    #[must_use]
     pub fn with_program(&self, path: &str) -> Self {
         Self {
             program: Some(path.into()),
@@ -232,20 +226,16 @@ impl Api {
     }
 
     /// Makes requests to the cluster's tasks use a relay.
-    #[doc(hidden)]
     pub fn use_relay(&mut self, relay: Relay) {
         self.relay = Some(relay);
     }
 
     /// Returns the HTTP client with the certificates, for requests that are passed on unchanged.
-    #[doc(hidden)]
-    #[must_use]
     pub fn http(&self) -> reqwest::Client {
         self.way.get().0
     }
 
     /// Returns the path at which the jobs of this cluster find the built-in program.
-    #[must_use]
     pub fn program(&self) -> &str {
         self.program
             .as_deref()
@@ -253,7 +243,6 @@ impl Api {
     }
 
     /// Returns a client without a token.
-    #[must_use]
     pub fn without_token(&self) -> Self {
         Self {
             token: None,
@@ -262,7 +251,6 @@ impl Api {
     }
 
     /// Returns a client whose reads are answered by any server from its own state.
-    #[must_use]
     pub fn stale(&self) -> Self {
         let mut api = self.clone();
         api.defaults.stale = true;
@@ -270,7 +258,6 @@ impl Api {
     }
 
     /// Returns a client with this timeout for its calls.
-    #[must_use]
     pub fn timeout(&self, after: Duration) -> Self {
         let mut api = self.clone();
         api.defaults.timeout = Some(after);
@@ -278,7 +265,6 @@ impl Api {
     }
 
     /// Returns a client whose calls the agent forwards to another region.
-    #[must_use]
     pub fn in_region(&self, region: &str) -> Self {
         let mut api = self.clone();
         api.defaults.region = Some(region.to_owned());
@@ -286,7 +272,6 @@ impl Api {
     }
 
     /// Returns a client for this namespace. [`Api::exchange`] still sends its path without changes.
-    #[must_use]
     pub fn in_namespace(&self, namespace: &str) -> Self {
         let mut api = self.clone();
         api.defaults.params = vec![("namespace".to_owned(), namespace.to_owned())];
@@ -294,8 +279,6 @@ impl Api {
     }
 
     /// Returns the namespace of its calls.
-    #[doc(hidden)]
-    #[must_use]
     pub fn namespace(&self) -> &str {
         let mut params = self.defaults.params.iter();
         let found = params.find(|(key, _)| key == "namespace");
@@ -303,27 +286,21 @@ impl Api {
     }
 
     /// Returns the agent's address.
-    #[must_use]
     pub fn addr(&self) -> &str {
         &self.addr
     }
 
     /// Returns the address at which the agent is reached, if it differs from the one in the cluster.
-    #[must_use]
     pub fn place(&self) -> Option<SocketAddr> {
         self.place.as_ref().map(SharedAddress::address)
     }
 
     /// Returns the token for the calls.
-    #[must_use]
     pub fn token(&self) -> Option<&Token> {
         self.token.as_ref()
     }
 
     /// Reads `/v1/PATH` (`path` has no `/v1/`). Null counts as missing.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn get<T: DeserializeOwned>(
         &self,
         path: &str,
@@ -334,7 +311,6 @@ impl Api {
     }
 
     /// Reads a list in pages, so that no request takes long. It is no snapshot: an item may change between two pages.
-    #[doc(hidden)]
     pub async fn get_pages<T: DeserializeOwned>(
         &self,
         path: &str,
@@ -367,9 +343,6 @@ impl Api {
     }
 
     /// Reads `/v1/PATH` without changes, including null.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn get_value(&self, path: &str, query: &Query) -> Result<Reply<Value>, ApiError> {
         let (call, reply) = self.send(Method::GET, path, query, None, &[]).await?;
         decode(&call, reply, Nulls::Kept)
@@ -389,9 +362,6 @@ impl Api {
     }
 
     /// Writes to `/v1/PATH`. An empty reply counts as `null`.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn put<T: DeserializeOwned>(
         &self,
         path: &str,
@@ -403,9 +373,6 @@ impl Api {
     }
 
     /// Posts to `/v1/PATH` and returns the reply without changes, including null.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn post_value(&self, path: &str, body: &Value) -> Result<Value, ApiError> {
         let (call, reply) = self
             .send(Method::POST, path, &Query::default(), Some(body), &[])
@@ -414,9 +381,6 @@ impl Api {
     }
 
     /// Deletes `/v1/PATH`.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn delete<T: DeserializeOwned>(
         &self,
         path: &str,

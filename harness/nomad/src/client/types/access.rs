@@ -11,13 +11,11 @@ pub struct Token(String);
 
 impl Token {
     /// Wraps a secret.
-    #[must_use]
     pub fn new(secret: impl Into<String>) -> Self {
         Self(secret.into())
     }
 
     /// Returns the secret, for a header or for the file that stores it.
-    #[must_use]
     pub fn secret(&self) -> &str {
         &self.0
     }

@@ -50,7 +50,6 @@ pub struct AgentSelf {
 
 impl AgentSelf {
     /// Returns one of the agent's statistics, e.g. `stat("raft", "term")`.
-    #[must_use]
     pub fn stat(&self, group: &str, name: &str) -> Option<&str> {
         self.stats.get(group)?.get(name).map(String::as_str)
     }

@@ -38,19 +38,16 @@ pub struct AllocStub {
 
 impl AllocStub {
     /// Returns whether it is running and should be.
-    #[must_use]
     pub fn is_running(&self) -> bool {
         self.client_status == "running" && self.desired_status == "run"
     }
 
     /// Returns whether it should stop.
-    #[must_use]
     pub fn is_told_to_stop(&self) -> bool {
         self.desired_status != "run"
     }
 
     /// Returns whether its deployment considers it healthy.
-    #[must_use]
     pub fn is_healthy(&self) -> bool {
         self.deployment_status
             .as_ref()
@@ -123,7 +120,6 @@ pub struct Allocation {
 impl Allocation {
     /// Returns the address of the port with this label. Newer versions list it in `Shared.Ports` (from
     /// 0.12 on), all versions in `Shared.Networks`.
-    #[must_use]
     pub fn endpoint(&self, label: &str) -> Option<(Ipv4Addr, u16)> {
         let shared = &self.allocated_resources.shared;
         let mapped = shared

@@ -2,10 +2,6 @@
 //! leaves out empty fields, and older versions have fewer. The names are Nomad's own and documented in
 //! its API reference. Times are nanoseconds since 1970 and durations are nanoseconds, unless stated
 //! otherwise.
-#![allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 
 mod access;
 mod agents;

@@ -102,8 +102,6 @@ fn region_of_aws(machine: &PlannedMachine) -> String {
 }
 
 impl PlannedMachine {
-    #[doc(hidden)]
-    #[must_use]
     pub fn region_of_nomad(&self) -> String {
         self.agent
             .text("region")

@@ -12,7 +12,6 @@ const PLAYBOOK_MAX: u64 = 64 * 1024;
 
 /// Returns the nearest playbook that mentions Nomad, in the configuration's folder, its subfolders and its parents up
 /// to the root of the repository.
-#[must_use]
 pub fn playbook_near(dir: &Path) -> Option<PathBuf> {
     folders_near(dir)
         .flatten()
@@ -41,7 +40,6 @@ fn is_playbook(path: &Path) -> bool {
 }
 
 /// Returns whether a machine's user data or provisioners run Ansible.
-#[must_use]
 pub fn runs_ansible(machine: &PlannedMachine) -> bool {
     let scripts = machine.setup.iter().filter_map(|step| match step {
         ProvisioningStep::Script(text) => Some(ScriptWords::of_script(text)),

@@ -185,19 +185,16 @@ impl PlannedMachine {
         self.role == Some(Role::Client) || self.agent.is_on("client.enabled")
     }
 
-    #[doc(hidden)]
     pub fn is_server(&self) -> bool {
         self.role == Some(Role::Server)
     }
 
     /// Returns its name, or its address if that is unknown.
-    #[doc(hidden)]
     pub fn label(&self) -> &String {
         self.name.known().unwrap_or(&self.address)
     }
 
     /// Returns how many instances it stands for, or 1 if that is unknown.
-    #[doc(hidden)]
     pub fn assumed_count(&self) -> usize {
         self.count.known().copied().unwrap_or(1)
     }
@@ -211,14 +208,12 @@ impl PlannedMachine {
     }
 
     /// Returns the value of a tag; `None` if the machine does not have it, or if any part of it is unknown.
-    #[must_use]
     pub fn known_tag(&self, name: &str) -> Option<&String> {
         let value = self.tags.get(name)?;
         (!self.agent.of_machine.unknown_tags.contains(name)).then_some(value)
     }
 
     /// Returns the tags whose values are known.
-    #[must_use]
     pub fn known_tags(&self) -> BTreeMap<String, String> {
         let mut tags = self.tags.clone();
         tags.retain(|name, _| self.known_tag(name).is_some());
@@ -226,8 +221,6 @@ impl PlannedMachine {
     }
 
     /// Returns the tags that scripts and agents get from EC2: the known ones, and the name of its group.
-    #[doc(hidden)]
-    #[must_use]
     pub fn tags_in_ec2(&self) -> BTreeMap<String, String> {
         let mut tags = self.known_tags();
         if self.is_group() {
@@ -258,7 +251,6 @@ impl PlannedMachine {
 
     /// Returns each machine of a group separately, with a number in its name. Without a known name, a
     /// machine is named after its resource.
-    #[must_use]
     pub fn each(&self) -> Vec<Self> {
         let name = self.name.known_or(&name_from_address(&self.address));
         let with_name = |name, count| Self {
@@ -295,7 +287,6 @@ impl PlannedMachine {
     }
 
     /// Returns its availability zone, or the region's first one if it is unknown.
-    #[must_use]
     pub fn zone(&self, region: &str) -> String {
         let place = self
             .place
@@ -347,13 +338,11 @@ impl UserData {
     }
 
     /// Returns whether the machine has no user data, not even unknown one.
-    #[doc(hidden)]
     pub fn is_absent(&self) -> bool {
         self.text.is_none() && self.sha1.is_none() && self.unknown.is_empty()
     }
 
     /// Returns what is unknown, and how to set it.
-    #[must_use]
     pub fn describe_unknown(&self) -> String {
         Cause::all(&self.unknown)
     }

@@ -37,7 +37,6 @@ impl AwsCluster {
     ///
     /// # Errors
     /// A message, if a template cannot be used, or if no machine and no template has such an image.
-    #[doc(hidden)]
     pub fn name_images(&mut self, names: &[(String, String)], dir: &Path) -> Result<(), String> {
         if names.is_empty() {
             return Ok(());
@@ -76,8 +75,6 @@ impl AwsCluster {
 
 impl PlannedMachine {
     /// Returns the ID of its image. If only AWS knows that, returns its expression, or else the machine's address.
-    #[doc(hidden)]
-    #[must_use]
     pub fn image_id(&self) -> &str {
         match &self.image {
             TerraformFact::Known { value, .. } => value,
@@ -94,8 +91,6 @@ impl PlannedMachine {
     }
 
     /// Returns the search for an image that the user has called a public system.
-    #[doc(hidden)]
-    #[must_use]
     pub fn named_system(&self, id: &str) -> Option<&'static str> {
         match self.agent.of_machine.named_images.get(id)? {
             NamedImage::System(search) => Some(search),

@@ -54,27 +54,20 @@ pub struct PackerImage {
     /// Its name on AWS, with `*` for the parts that are not known.
     pub(crate) name: String,
     /// The search for the image on which it is built.
-    #[doc(hidden)]
     pub base: String,
     /// The ID of that image, if the template has it.
-    #[doc(hidden)]
     pub base_id: Option<String>,
     /// The template and the files that it uses, with their texts.
-    #[doc(hidden)]
     pub sources: Vec<(PathBuf, String)>,
     /// Scripts and configurations that it names, and that do not exist.
     pub(crate) missing: Vec<String>,
     /// What is missing to be sure that a machine has the image that is built here.
-    #[doc(hidden)]
     pub doubt: Option<String>,
     /// Whether a machine searches for its name, or the user has named it.
-    #[doc(hidden)]
     pub is_named: bool,
     /// Whether there is no other template near the configuration.
-    #[doc(hidden)]
     pub is_only_one: bool,
     /// Whether its name does not fit that machine, or another template fits as well.
-    #[doc(hidden)]
     pub is_guess: bool,
 }
 
@@ -146,7 +139,6 @@ impl PackerTemplates {
 impl PackerImage {
     /// Finds templates of images with Nomad in the configuration's folder and its parents. Returns
     /// those of the nearest folder that contains any.
-    #[must_use]
     pub fn find_near(dir: &Path) -> Vec<Arc<Self>> {
         Vec::from_iter(PackerTemplates::near(dir).images.into_iter().map(Arc::new))
     }
@@ -156,8 +148,6 @@ impl PackerImage {
     }
 
     /// Returns how the user can name it.
-    #[doc(hidden)]
-    #[must_use]
     pub fn label(&self) -> String {
         let file = shown(&self.file).display().to_string();
         if self.shares_file {
@@ -168,21 +158,17 @@ impl PackerImage {
     }
 
     /// Returns whether the image seems to contain a configuration of Nomad's agent, and not only the program.
-    #[must_use]
     pub fn configures_agent(&self) -> bool {
         let ways = ["/etc/nomad", "nomad.d", "nomad agent", "nomad.service"];
         !self.unread.is_empty() || self.words().mention(&ways)
     }
 
-    #[doc(hidden)]
-    #[must_use]
     pub fn words(&self) -> ScriptWords {
         self.setup.iter().map(ProvisioningStep::words).collect()
     }
 
     /// Returns whether a machine certainly needs the image: it searches for it, has no user data, or uses
     /// files from the template.
-    #[must_use]
     pub fn is_needed(&self, user_data: &str) -> bool {
         let targets = self.setup.iter().filter_map(|step| match step {
             ProvisioningStep::File { to, .. } | ProvisioningStep::Files { to, .. } => {
@@ -199,7 +185,6 @@ impl PackerImage {
 
     /// Returns the image that a machine most likely uses: the one that the user has named, or whose name it searches
     /// for. Otherwise, the files that its user data names decide, then the words in its names, and then the nearer folder.
-    #[must_use]
     pub fn of(images: &[Arc<Self>], machine: &PlannedMachine) -> Option<Arc<Self>> {
         let named = machine.named_template();
         let mut image = named
@@ -250,8 +235,6 @@ impl PackerImage {
     }
 
     /// Returns the files that the template or a command names. A copied folder may have others, which nothing reads.
-    #[doc(hidden)]
-    #[must_use]
     pub fn used_files(&self, machine: &PlannedMachine) -> Vec<&(PathBuf, String)> {
         let texts = self
             .sources

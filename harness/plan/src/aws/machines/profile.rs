@@ -123,8 +123,6 @@ impl MachineProfile {
 
 impl PlannedMachine {
     /// Most of it is unknown before [`fill_in_placeholders`](crate::aws::AwsCluster::fill_in_placeholders).
-    #[doc(hidden)]
-    #[must_use]
     pub fn equipment(&self) -> MachineProfile {
         self.agent
             .of_machine
@@ -137,8 +135,6 @@ impl PlannedMachine {
     }
 
     /// Returns why AWS does not start it, or does not run its user data.
-    #[doc(hidden)]
-    #[must_use]
     pub fn cannot_start(&self, configuration: &TerraformConfiguration) -> Option<RunFinding> {
         if self.count.known() == Some(&0) {
             return None;

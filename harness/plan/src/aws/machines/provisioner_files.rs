@@ -61,7 +61,6 @@ fn creates_files(resource: &rehearse_terraform::Resource) -> bool {
 impl AwsCluster {
     /// Returns why Terraform would stop because a provisioner of a machine copies a file that does not exist, and that
     /// nothing creates.
-    #[must_use]
     pub fn missing_provisioner_file(
         &self,
         configuration: &TerraformConfiguration,

@@ -50,7 +50,6 @@ impl ProvisioningStep {
     }
 
     /// Returns the text of a script or of a single file.
-    #[doc(hidden)]
     pub fn text(&self) -> Option<&String> {
         match self {
             Self::File { text, .. } | Self::Script(text) => Some(text),

@@ -12,7 +12,6 @@ use crate::lists::quoted;
 
 /// Returns why Consul agents would find no servers: each reason once, with the machines. Empty if no
 /// problem was found.
-#[must_use]
 pub fn consul_join_problems(
     configuration: &TerraformConfiguration,
     cluster: &AwsCluster,

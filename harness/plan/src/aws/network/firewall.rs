@@ -86,7 +86,6 @@ impl SecurityGroupRule {
     }
 
     /// Returns whether it allows a port.
-    #[must_use]
     pub fn covers(&self, protocol: &str, port: i64) -> bool {
         self.matches_protocol(protocol)
             && self
@@ -95,7 +94,6 @@ impl SecurityGroupRule {
     }
 
     /// Returns the first and last port; `None` for all.
-    #[must_use]
     pub fn ports(&self) -> Option<(i64, i64)> {
         // For protocol -1 and the ports 0-0, AWS allows all ports.
         if self.protocol == "-1" {
@@ -106,14 +104,12 @@ impl SecurityGroupRule {
     }
 
     /// Returns whether the other side is the whole internet.
-    #[must_use]
     pub fn is_world(&self) -> bool {
         matches!(&self.peer, RulePeer::Cidr(cidr) if cidr.ends_with("/0"))
     }
 
     /// Returns whether the other side is a network that overlaps a machine's subnets, if they are
     /// known.
-    #[must_use]
     pub fn is_network_of(&self, machine: &PlannedMachine) -> bool {
         let known = !machine.networks.is_empty();
         matches!(&self.peer, RulePeer::Cidr(cidr) if known && may_contain_machine(cidr, machine))
@@ -123,7 +119,6 @@ impl SecurityGroupRule {
 impl AwsCluster {
     /// Returns whether all security groups of a machine and all their rules are known. Then each port
     /// without a rule is closed.
-    #[must_use]
     pub fn knows_rules_of(&self, machine: &PlannedMachine) -> bool {
         self.rules_are_whole
             && !machine.groups.is_empty()
@@ -148,7 +143,6 @@ impl AwsCluster {
 
     /// Returns whether a rule allows one machine to reach a port of another one. Every rule for a
     /// network counts, because AWS chooses the addresses.
-    #[must_use]
     pub fn opens(
         &self,
         from: &PlannedMachine,
@@ -162,7 +156,6 @@ impl AwsCluster {
 
     /// Returns whether a rule allows one machine to send to a port of another one. A rule for a network
     /// counts if the network may contain the other machine.
-    #[must_use]
     pub fn lets_out(
         &self,
         from: &PlannedMachine,
@@ -176,8 +169,6 @@ impl AwsCluster {
 
     /// Returns whether one machine may reach a TCP port at the public address of another one. Such traffic leaves the VPC,
     /// so it also comes from a public address.
-    #[doc(hidden)]
-    #[must_use]
     pub fn may_reach_public_address(
         &self,
         from: &PlannedMachine,
@@ -221,7 +212,6 @@ impl AwsCluster {
 
     /// Returns the ports of `to` that `from` cannot reach, because a rule is missing at either side.
     /// Returns `None` if not all rules are known.
-    #[must_use]
     pub fn closed_ports(&self, from: &PlannedMachine, to: &PlannedMachine) -> Option<Vec<Ports>> {
         if !self.knows_rules_of(from) || !self.knows_rules_of(to) {
             return None;
@@ -251,7 +241,6 @@ impl AwsCluster {
 
     /// Returns which ports of the agents are closed between which roles, e.g. `servers to clients:
     /// 4646/tcp, 4647/tcp`. Pairs with unknown rules are omitted.
-    #[must_use]
     pub fn closed(&self) -> Vec<String> {
         let ports = [
             (Transport::Tcp, HTTP_PORT),

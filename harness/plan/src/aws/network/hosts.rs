@@ -132,8 +132,6 @@ fn interface_address(configuration: &TerraformConfiguration, machine: &Resource)
 
 impl AwsCluster {
     /// Returns the machine that has this made-up public address, or a member of its group.
-    #[doc(hidden)]
-    #[must_use]
     pub fn machine_with_public_address(&self, address: Ipv4Addr) -> Option<&PlannedMachine> {
         let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
         for machine in &self.machines {

@@ -39,7 +39,6 @@ pub(crate) struct JoinProblem {
 
 /// Returns why the cluster would not start on AWS: each reason once, with its place. Empty if no
 /// problem was found.
-#[must_use]
 pub fn join_problems(adoption: &Adoption) -> Vec<String> {
     let mut lines = Vec::new();
     for problem in wrong_server_count(adoption)
@@ -117,7 +116,6 @@ const JOIN_COMMANDS: &[&str] = &[
 
 /// Returns a message if no agent is configured to find others, but each machine has a script that
 /// connects the running agents. Returns `None` if any agent is configured to find others.
-#[must_use]
 pub fn joined_by_script(cluster: &AwsCluster) -> Option<String> {
     let several = cluster.machines.len() > 1;
     (several && cluster.machines.iter().all(has_join_script)).then(|| {

@@ -16,7 +16,6 @@ pub(crate) fn contains_nomad(text: &str) -> bool {
 }
 
 /// Returns whether user data seems to install, configure or start Nomad. A proxy in front of Nomad only names it.
-#[must_use]
 pub fn sets_up_nomad(words: &ScriptWords) -> bool {
     let ways = [
         "nomad agent",
@@ -87,8 +86,6 @@ pub(crate) fn mentions_nomad(machine: &PlannedMachine) -> bool {
 
 impl PlannedMachine {
     /// Returns whether it may be meant for another program than Nomad: it has no role, or its address names one.
-    #[doc(hidden)]
-    #[must_use]
     pub fn may_run_another_program(&self) -> bool {
         self.role.is_none()
             || (!in_name(&self.address).is_empty() && !self.address.contains("nomad_"))

@@ -7,7 +7,6 @@ use rehearse_shell::{ShellScript, is_shell_script};
 use super::parts::{UserDataPart, ignored, join_commands, parts};
 
 /// Returns user data without the comments and dead branches of its scripts. Line numbers do not change.
-#[must_use]
 pub(crate) fn without_dead_branches(text: &str) -> String {
     let mut lines: Vec<String> = text.lines().map(str::to_owned).collect();
     for (part, first) in parts(text) {

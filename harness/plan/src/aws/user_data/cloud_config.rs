@@ -337,8 +337,6 @@ pub(super) fn refusing_command(why: &str) -> String {
 const REFUSAL: &str = "cloud-init does not run ";
 
 /// Returns the message of a command that stands for a list that cloud-init rejects.
-#[doc(hidden)]
-#[must_use]
 pub fn refusal_in(command: &str) -> Option<String> {
     let message = shlex::split(command.strip_prefix("echo ")?)?
         .into_iter()
@@ -366,7 +364,6 @@ impl CloudConfig {
     }
 
     /// Returns the files in the form that the parser of agent configurations needs.
-    #[must_use]
     pub fn written(&self) -> Vec<WrittenFile> {
         self.files
             .iter()
@@ -385,7 +382,6 @@ impl CloudConfig {
     /// Returns a script that does the same as cloud-init, in the same order: early commands, files,
     /// packages, deferred files, commands. As in cloud-init, the script continues after a failed
     /// command, and the last command determines its exit code.
-    #[must_use]
     pub fn script(&self) -> String {
         let mut lines = vec!["#!/bin/sh".to_owned()];
         lines.extend_from_slice(&self.early);
@@ -406,7 +402,6 @@ impl CloudConfig {
     }
 
     /// Returns warnings for files whose owner may not exist yet when they are written.
-    #[must_use]
     pub fn owners_too_early(&self) -> Vec<String> {
         let early = self.early.join("\n");
         let mut warnings = Vec::new();

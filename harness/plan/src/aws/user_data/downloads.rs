@@ -111,7 +111,6 @@ fn encryption(configuration: &TerraformConfiguration, secret: &Resource) -> Stri
 const PARENT_FOLDERS_MAX: usize = 4;
 
 /// Returns the files that the scripts of images download from their own repository.
-#[must_use]
 pub fn image_downloads(images: &[Arc<PackerImage>], dir: &Path) -> Vec<(String, String)> {
     let steps = images.iter().flat_map(|image| &image.setup);
     let texts = steps.filter_map(ProvisioningStep::text).cloned();

@@ -100,7 +100,6 @@ pub(super) fn check(template: &str) -> Result<(), SyntaxError> {
 /// Replaces each part that is a template with its result. One that cannot be rendered stays.
 ///
 /// `metadata` has the texts below `meta-data/`, and `distro` the system's name, release and version.
-#[must_use]
 pub fn render_templates(
     user_data: &str,
     metadata: &BTreeMap<&str, &str>,

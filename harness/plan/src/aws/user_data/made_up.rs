@@ -29,7 +29,6 @@ pub struct PlaceholderMatcher {
 }
 
 impl PlaceholderMatcher {
-    #[must_use]
     pub fn of(machine: &PlannedMachine) -> Self {
         let data = &machine.user_data;
         let own = data.text.as_deref().unwrap_or_default();
@@ -47,7 +46,6 @@ impl PlaceholderMatcher {
     }
 
     /// Returns whether a text has a value that was filled in, or that a shim has printed. Comments do not count.
-    #[must_use]
     pub fn is_in(&self, text: &str) -> bool {
         let words = ScriptWords::of_file(text);
         marked_words(words.as_str()).any(|word| self.own_words.iter().all(|own| own != word))
@@ -229,7 +227,6 @@ fn password(resource: &Resource) -> Option<String> {
 }
 
 /// Returns the line that stands for the content of a resource's key or certificate.
-#[must_use]
 pub fn pem_body(resource: &Resource) -> String {
     format!("{PLACEHOLDER}-{}", characters(resource, HEX, 16))
 }
@@ -242,7 +239,6 @@ fn pem(resource: &Resource, label: &str) -> String {
 }
 
 /// Returns the attribute from which a gossip key was made, if Nomad refuses the key.
-#[must_use]
 pub fn source_of_invalid_key(configuration: &TerraformConfiguration, key: &str) -> Option<Cause> {
     if STANDARD
         .decode(key)

@@ -24,8 +24,6 @@ const SENDS: [&str; 5] = ["--data", "--form", "--json", "--request", "--upload"]
 
 impl CloudInitScript {
     /// Returns whether the commands in these lines of the script, from 1, are known to change nothing.
-    #[doc(hidden)]
-    #[must_use]
     pub fn only_prints(&self, lines: RangeInclusive<usize>) -> bool {
         let script = ShellScript::read(&self.text);
         // The first line may be in the middle of a command.

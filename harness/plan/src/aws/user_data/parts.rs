@@ -61,7 +61,6 @@ pub const JINJA: &str = "## template: jinja";
 const HEAD_BYTES: usize = 4096;
 
 /// Splits user data into its parts. Returns each with the line at which it begins, from 0.
-#[must_use]
 pub fn parts(text: &str) -> Vec<(UserDataPart, usize)> {
     let parsed = parse_parts(text).into_iter();
     parsed
@@ -70,7 +69,6 @@ pub fn parts(text: &str) -> Vec<(UserDataPart, usize)> {
 }
 
 /// Returns the parts that are a `#cloud-config`, each with the line at which it begins.
-#[doc(hidden)]
 pub fn cloud_configs(text: &str) -> impl Iterator<Item = (CloudConfig, usize)> + use<> {
     parts(text).into_iter().filter_map(|part| match part {
         (UserDataPart::CloudConfig(config), first) => Some((config, first)),
@@ -291,15 +289,12 @@ fn parse_cloud_config(text: &str) -> UserDataPart {
 }
 
 /// Returns the parts of user data that cloud-init ignores.
-#[must_use]
 pub fn ignored(user_data: &str) -> Vec<String> {
     let parts = ignored_with_lines(user_data).into_iter();
     parts.map(|(what, _)| what).collect()
 }
 
 /// Like [`ignored`], with the line of each mistake, from 0.
-#[doc(hidden)]
-#[must_use]
 pub fn ignored_with_lines(user_data: &str) -> Vec<(String, usize)> {
     let mut ignored = Vec::new();
     for (part, line) in parts(user_data) {
@@ -323,7 +318,6 @@ pub(crate) fn is_about_accounts(unread: &str) -> bool {
 }
 
 /// Returns the files that the parts write, as far as that can be determined, and the unsupported parts.
-#[doc(hidden)]
 pub fn read(text: &str) -> (Vec<WrittenFile>, Vec<String>) {
     let (mut files, mut unread, mut run) = (Vec::new(), Vec::new(), Vec::new());
     for (part, first) in parts(text) {

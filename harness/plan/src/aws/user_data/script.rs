@@ -41,7 +41,6 @@ const FILTERS: &[&str] = &[
 const COPIERS: &[&str] = &["mv", "cp", "install", "rsync"];
 
 /// Returns the files that a shell script writes with here-documents.
-#[must_use]
 pub fn written_files(script: &str) -> Vec<WrittenFile> {
     files_and_commands(script, |line| line).0
 }

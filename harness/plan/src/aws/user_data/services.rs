@@ -75,7 +75,6 @@ pub fn config_paths(words: &[String]) -> Option<Vec<String>> {
 }
 
 /// Returns the values of `-config`.
-#[must_use]
 pub fn config_options(words: &[String]) -> Vec<String> {
     let mut paths = Vec::new();
     let mut options = words.iter();

@@ -18,7 +18,6 @@ pub struct CloudInitScript {
 }
 
 /// Returns what cloud-init runs, in its order.
-#[must_use]
 pub fn steps(user_data: &str) -> Vec<CloudInitScript> {
     let all = parse_parts(user_data);
     let mut steps = Vec::new();

@@ -9,8 +9,6 @@ use super::parts::{UserDataPart, parts};
 use crate::aws::UserData;
 
 impl UserData {
-    #[doc(hidden)]
-    #[must_use]
     pub fn words(&self) -> ScriptWords {
         let text = self.run.as_ref().or(self.stood_in.as_ref());
         words_of(text.map_or("", String::as_str))
@@ -18,7 +16,6 @@ impl UserData {
 }
 
 /// Returns the words of the commands and files of all parts. Of a part that is not understood, all lines count.
-#[must_use]
 pub fn words_of(user_data: &str) -> ScriptWords {
     const KEPT_MAX: usize = 64;
     thread_local! {

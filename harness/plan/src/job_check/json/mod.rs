@@ -83,7 +83,6 @@ pub(super) fn check(values: &Values, log: &mut FindingLog<'_>) -> Option<Job> {
 }
 
 /// Translates a job in the API's format to HCL. Also returns for each line from which one of the JSON it comes.
-#[must_use]
 pub fn api_job_as_hcl(json: &str) -> Option<(String, Vec<usize>)> {
     let options = CheckOptions::default();
     let mut log = FindingLog::new("", json, &options);

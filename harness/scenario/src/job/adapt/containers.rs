@@ -67,7 +67,6 @@ fn block<'v>(config: &'v Value, name: &str) -> &'v Value {
 
 impl TaskImageLogin {
     /// Returns whether only a client knows the password, because it comes from a variable of the task.
-    #[must_use]
     pub fn is_of_client(&self) -> bool {
         self.password.contains("${")
     }
@@ -82,7 +81,6 @@ fn login(config: &Value) -> TaskImageLogin {
 }
 
 /// Returns whether a task of `job` runs in a container.
-#[doc(hidden)]
 pub fn has_containers(job: &Value) -> bool {
     all_tasks(job).any(|(_, task)| is_container(task))
 }

@@ -191,7 +191,6 @@ impl JobDiff {
             .push(ChangedSetting::whole(setting_path, digest));
     }
 
-    #[must_use]
     pub fn with_outline(self, outline: JobSourceMap) -> Self {
         Self { outline, ..self }
     }

@@ -37,22 +37,17 @@ pub struct ClusterFeatures {
     /// Whether artifacts must not be downloaded.
     pub no_downloads: bool,
     /// Images of which the registry says that they do not exist.
-    #[doc(hidden)]
     pub unknown_images: BTreeSet<String>,
     /// Whether tasks reach only their cluster.
-    #[doc(hidden)]
     pub is_closed: bool,
-    #[doc(hidden)]
     pub production: ProductionFacts,
     /// How the cluster was made.
-    #[doc(hidden)]
     pub spec: Option<ClusterSpec>,
     /// The values that constraints have required of all of `nodes`, by their attributes.
     pub(super) required: BTreeMap<String, String>,
     /// The namespaces that have a Nomad service already, by the name of the service.
     pub(super) services: BTreeMap<String, BTreeSet<String>>,
     /// The namespaces in which jobs may stay. A job of any other one runs in `default`.
-    #[doc(hidden)]
     pub namespaces: BTreeSet<String>,
 }
 
@@ -89,9 +84,6 @@ impl std::fmt::Debug for ProductionFacts {
 
 impl ClusterFeatures {
     /// Asks a server.
-    ///
-    /// # Errors
-    /// [`ApiError`].
     pub async fn look(api: &Api) -> Result<Self, ApiError> {
         let (mut nodes, mut volumes) = (Vec::new(), BTreeMap::<_, BTreeSet<_>>::new());
         for stub in api.nodes().await? {
@@ -117,7 +109,6 @@ impl ClusterFeatures {
     }
 
     /// Returns whether a client has a working driver with this name.
-    #[must_use]
     pub fn offers(&self, driver: &str) -> bool {
         self.nodes
             .iter()
@@ -125,8 +116,6 @@ impl ClusterFeatures {
     }
 
     /// Replaces each `${attr.NAME}` that has the same value on all clients.
-    #[doc(hidden)]
-    #[must_use]
     pub fn with_attributes(&self, text: &str) -> String {
         let mut text = text.to_owned();
         for (name, value) in self.nodes.iter().take(1).flat_map(|node| &node.attributes) {

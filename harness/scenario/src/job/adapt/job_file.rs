@@ -32,13 +32,11 @@ pub struct PreparedJobFile {
 
 /// Prepares a file. HCL 1 is converted to HCL 2, JSON is read as a job in the API's format, and variables
 /// without a value get one.
-#[must_use]
 pub fn prepare(text: &str, values: &Values) -> PreparedJobFile {
     ParsedJobFile::read(text, |_| values.clone()).prepared
 }
 
 /// A job's file, as far as it can be parsed.
-#[doc(hidden)]
 pub struct ParsedJobFile {
     pub prepared: PreparedJobFile,
     /// The names of its variables.
@@ -328,7 +326,6 @@ impl PreparedJobFile {
 }
 
 /// Parses the format of `nomad job run -json`: a job, or an object that contains one.
-#[must_use]
 pub fn written_api_job(text: &str) -> Option<Value> {
     let text = without_mark(text);
     if !hcl_text::is_json(text) {

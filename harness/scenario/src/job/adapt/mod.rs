@@ -136,7 +136,6 @@ impl FittedJob {
     }
 
     /// Returns the namespace in which the job runs here.
-    #[doc(hidden)]
     pub fn namespace(&self) -> &str {
         queries::namespace(&self.job)
     }
@@ -185,7 +184,6 @@ pub fn read(source: &str, values: &Values) -> Result<ParsedJob, Vec<JobspecError
 
 impl ParsedJob {
     /// Uses a job that Nomad has parsed.
-    #[must_use]
     pub fn of(mut job: Value) -> Self {
         rehearse_jobspec::drop_nulls(&mut job);
         Self {
@@ -217,19 +215,16 @@ impl ParsedJob {
 
     /// Returns the programs that its tasks call on their clients. The caller must check which of them are
     /// missing there.
-    #[must_use]
     pub fn programs(&self) -> BTreeSet<String> {
         tasks::programs(&self.job)
     }
 
     /// Returns the images of its containers. The caller must check which of them are not available.
-    #[must_use]
     pub fn images(&self) -> Vec<TaskImage> {
         containers::images(&self.job)
     }
 
     /// Adapts the job to a cluster.
-    #[must_use]
     pub fn fitted(self, features: &ClusterFeatures) -> FittedJob {
         let mut adapted = fit(self.job, self.changes, features);
         if features.is_simulated()
@@ -256,7 +251,6 @@ impl ParsedJob {
 }
 
 /// Returns the names of the variables that a job's file declares.
-#[must_use]
 pub fn variables(source: &str) -> BTreeSet<String> {
     ParsedJobFile::read(source, |_| Values::default()).declared
 }

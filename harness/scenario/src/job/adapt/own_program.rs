@@ -10,7 +10,6 @@ use super::json::{all_tasks, list, list_mut, remove_fields, text};
 use super::programs::{called_programs, path_in_task_dir, template_of};
 use super::tasks::{DOCKER, RAW_EXEC};
 
-#[doc(hidden)]
 impl ParsedJob {
     /// Finds the tasks called `TASK` or `GROUP.TASK`. Returns the long name of each, and whether it is a container.
     pub fn tasks_for_program(&self, name: &str) -> Result<Vec<(String, bool)>, String> {

@@ -23,7 +23,6 @@ const DISK_SHARE: u64 = 10;
 /// The processor time that replaces a core.
 const MHZ_PER_CORE: u64 = 1000;
 
-#[doc(hidden)]
 impl ClusterFeatures {
     /// Forgets clients on which the jobs will not run.
     pub fn leave_out_clients(&mut self, clients: &[AgentInfo]) {

@@ -133,9 +133,6 @@ pub(crate) async fn record_and_grant(
 }
 
 /// Creates variables from the user that no template needs, because programs may read them.
-///
-/// # Errors
-/// [`ApiError`].
 pub async fn create_given_variables(api: &Api, given: &NomadVariables) -> Result<(), ApiError> {
     for (path, items) in given {
         let mut wanted = read_variable(api, path).await?;
@@ -146,9 +143,6 @@ pub async fn create_given_variables(api: &Api, given: &NomadVariables) -> Result
 }
 
 /// Removes the variables that were created for a job that was removed.
-///
-/// # Errors
-/// [`ApiError`].
 pub async fn remove_variables(api: &Api, job: &Value) -> Result<(), ApiError> {
     let created = job["Meta"][CREATED_VARIABLES].as_str().unwrap_or_default();
     for path in created.split(',').filter(|path| !path.is_empty()) {

@@ -47,7 +47,6 @@ impl ClusterShape {
         Self::of_files(files.iter())
     }
 
-    #[doc(hidden)]
     pub fn of_files<'f>(files: impl Iterator<Item = &'f ParsedJobFile>) -> Self {
         let jobs: Vec<Job> = files
             .filter_map(ParsedJobFile::job_despite_errors)
@@ -59,7 +58,6 @@ impl ClusterShape {
     }
 
     /// Returns the shape for a twin with this many clients. The inventory decides all but their size.
-    #[doc(hidden)]
     pub fn of_twin<'f>(
         files: impl Iterator<Item = &'f ParsedJobFile>,
         twin: &Twin,

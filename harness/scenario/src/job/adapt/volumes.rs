@@ -232,7 +232,6 @@ impl ClusterFeatures {
 
     /// Notes the host volumes to which several instances of a job may write on one client. These then have the same
     /// data on all clients and for all jobs, like a network file system. Call it for the old version of a job first.
-    #[doc(hidden)]
     pub fn share_volumes_of(&mut self, job: &Value) {
         for group in list(job, "TaskGroups") {
             if count(group) == 1 && !has_canary(group) {

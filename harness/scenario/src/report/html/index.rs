@@ -21,7 +21,6 @@ pub struct JobTableHtml {
 
 /// Returns a page for several runs, each with the address of its own page if it has one. `verdict` is
 /// the result of the command.
-#[must_use]
 pub fn index_page(
     runs: &[(&FullReport, Option<String>)],
     jobs: Option<&JobTableHtml>,

@@ -22,7 +22,6 @@ pub use index::{JobTableHtml, index_page};
 pub(crate) use page::{escaped_with_code, format_ms, page};
 
 /// Returns the page of one run.
-#[must_use]
 pub fn run_page(report: &FullReport, timeline: &Timeline) -> String {
     with_evidence(report, timeline, &[], &[])
 }

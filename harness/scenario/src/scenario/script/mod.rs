@@ -48,7 +48,6 @@ pub fn read(
 }
 
 /// All that reading a script finds.
-#[doc(hidden)]
 pub struct ParsedScript {
     pub scenario: Result<Scenario, ScriptError>,
     /// What looks wrong, but can run.
@@ -85,15 +84,11 @@ fn parse(
 
 impl super::ScenarioSource {
     /// Like [`Self::read`], with the warnings.
-    #[doc(hidden)]
-    #[must_use]
     pub fn parse(&self, given: &BTreeMap<String, String>) -> ParsedScript {
         parse(&self.file, &self.text, self.folder.as_deref(), given)
     }
 
     /// Returns the line at which a step begins. `index` is its position in [`Scenario::steps`].
-    #[doc(hidden)]
-    #[must_use]
     pub fn line_of_step(&self, index: usize) -> Option<usize> {
         let source = rehearse_hcl::without_mark(&self.text);
         let body = text::parse_body(source).ok()?;

@@ -29,15 +29,11 @@ impl UserAgentConfig {
     }
 
     /// Returns the keys that the files set.
-    #[doc(hidden)]
-    #[must_use]
     pub fn keys(&self) -> Vec<String> {
         settings_of(&self.config()).into_keys().collect()
     }
 
     /// Returns the settings by which a server admits and completes jobs, as for `--set`. None is an address or a secret.
-    #[doc(hidden)]
-    #[must_use]
     pub fn settings_for_jobs(&self) -> BTreeMap<String, String> {
         let config = self.config();
         let mut keys = Vec::from(

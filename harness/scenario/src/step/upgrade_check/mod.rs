@@ -216,5 +216,4 @@ async fn try_way_back(
 }
 
 /// The beginning of a note on how far a long step is. The kinds of events are released, so there is none for it.
-#[doc(hidden)]
 pub const PROGRESS: &str = "progress: ";

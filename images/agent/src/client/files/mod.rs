@@ -67,10 +67,6 @@ impl FileError {
 /// Information about a file (Nomad's `AllocFileInfo`).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "PascalCase")]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct FileInfo {
     pub name: String,
     pub is_dir: bool,

@@ -65,7 +65,6 @@ pub struct TaskConfig {
 
 impl Docker {
     /// Returns the engine that listens on a socket, or will do so soon.
-    #[must_use]
     pub fn at(socket: &Path, version: String) -> Self {
         let engine = Engine::at(socket);
         Self { engine, version }
@@ -328,7 +327,6 @@ impl Drop for Container {
 
 impl Container {
     /// Returns the data to find it again.
-    #[must_use]
     pub fn handle(&self) -> ContainerHandle {
         ContainerHandle {
             container: self.id.clone(),

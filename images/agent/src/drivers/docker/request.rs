@@ -72,7 +72,6 @@ pub(crate) const NOT_SIMULATED: &[&str] = &[
 ];
 
 /// Returns what is wrong with a `config` block.
-#[must_use]
 pub fn config_problem(config: Option<&Map<String, Value>>) -> Option<String> {
     let mut keys = config.into_iter().flat_map(Map::keys);
     let problem = match keys.find(|key| !SUPPORTED.contains(&key.as_str())) {
@@ -142,7 +141,6 @@ fn block_entries(config: &Map<String, Value>, key: &str) -> Map<String, Value> {
 
 impl ContainerContext<'_> {
     /// Returns the request that creates the container.
-    #[must_use]
     pub fn request(&self, config: &Map<String, Value>) -> Value {
         let command = config.get("command").filter(|command| !command.is_null());
         let command: Vec<&Value> = command

@@ -25,7 +25,6 @@ pub struct JobFileBlock {
     /// Nested blocks by type, because they are searched once for each group.
     blocks: BTreeMap<String, Vec<JobFileBlock>>,
     /// For the whole file: the files that its functions have read, or have tried to.
-    #[doc(hidden)]
     pub read_files: BTreeSet<PathBuf>,
 }
 
@@ -75,7 +74,6 @@ pub(in crate::jobspec) fn read_blocks(reader: &Reader<'_>, body: &Body) -> JobFi
 
 impl JobFileBlock {
     /// Returns its first label; empty if there is none.
-    #[must_use]
     pub fn label(&self) -> &str {
         self.labels.first().map_or("", String::as_str)
     }
@@ -86,18 +84,15 @@ impl JobFileBlock {
     }
 
     /// Returns the first nested block of a type.
-    #[must_use]
     pub fn block(&self, name: &str) -> Option<&JobFileBlock> {
         self.blocks.get(name)?.first()
     }
 
     /// Returns its nested blocks, in one list for each type.
-    #[doc(hidden)]
     pub fn blocks_by_type(&self) -> impl Iterator<Item = &[JobFileBlock]> {
         self.blocks.values().map(Vec::as_slice)
     }
 
-    #[doc(hidden)]
     pub fn attribute_places(&self) -> impl Iterator<Item = (&str, usize)> {
         self.attributes
             .iter()
@@ -105,7 +100,6 @@ impl JobFileBlock {
     }
 
     /// Returns the name and the value of each attribute; `None` for a value that is unknown.
-    #[doc(hidden)]
     pub fn attribute_values(&self) -> impl Iterator<Item = (&str, Option<&hcl::Value>)> {
         self.attributes
             .iter()
@@ -119,13 +113,11 @@ impl JobFileBlock {
     }
 
     /// Returns whether an attribute is set.
-    #[must_use]
     pub fn has(&self, name: &str) -> bool {
         self.attribute(name).is_some()
     }
 
     /// Returns the position of an attribute's value, or of the block if the attribute is missing.
-    #[must_use]
     pub fn place(&self, name: &str) -> usize {
         self.attribute(name)
             .map_or(self.at, |attribute| attribute.at)
@@ -144,7 +136,6 @@ impl JobFileBlock {
     }
 
     /// Returns the groups of a job in Nomad's order. A task without a group gets its own, after the others.
-    #[doc(hidden)]
     pub fn groups(&self) -> impl Iterator<Item = &JobFileBlock> {
         self.blocks("group").chain(self.blocks("task"))
     }
@@ -163,20 +154,17 @@ impl JobFileBlock {
     }
 
     /// Returns a text; empty if it is missing. Like the following methods, returns `None` if the value is unknown.
-    #[must_use]
     pub fn text(&self, name: &str) -> Option<String> {
         self.str(name).map(str::to_owned)
     }
 
     /// Like [`JobFileBlock::text`], without a copy.
-    #[doc(hidden)]
     pub fn str(&self, name: &str) -> Option<&str> {
         self.attribute(name)
             .map_or(Some(""), |attribute| attribute.text.as_deref())
     }
 
     /// Returns an integer.
-    #[must_use]
     pub fn int(&self, name: &str, default: i64) -> Option<i64> {
         self.value(name, default, |value| match value {
             hcl::Value::Number(number) => number.as_i64(),
@@ -186,13 +174,11 @@ impl JobFileBlock {
     }
 
     /// Returns a boolean; false if it is missing.
-    #[must_use]
     pub fn bool(&self, name: &str) -> Option<bool> {
         self.value(name, false, |value| text_of(value).ok()?.parse().ok())
     }
 
     /// Returns a duration, which may be a text or a number of nanoseconds.
-    #[must_use]
     pub fn duration(&self, name: &str, default: Nanos) -> Option<Nanos> {
         self.value(name, default, |value| match value {
             hcl::Value::Number(number) => number.as_i64(),
@@ -201,7 +187,6 @@ impl JobFileBlock {
     }
 
     /// Returns a list of texts.
-    #[must_use]
     pub fn texts(&self, name: &str) -> Option<Vec<String>> {
         self.value(name, Vec::new(), |value| {
             let list = value.as_array()?.iter();
@@ -210,7 +195,6 @@ impl JobFileBlock {
     }
 
     /// Returns a map of texts, which may be a block or an attribute. Unknown values are omitted.
-    #[must_use]
     pub fn map(&self, name: &str) -> BTreeMap<String, String> {
         let from_attribute = self
             .attribute(name)

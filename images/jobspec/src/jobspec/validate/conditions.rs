@@ -192,7 +192,6 @@ fn constraint_errors(constraint: &Constraint, rules: Rules<'_>) -> Violations {
 }
 
 /// Returns the weight that Nomad stores for an affinity. It only keeps the lowest byte.
-#[must_use]
 #[allow(
     clippy::cast_possible_truncation,
     reason = "as Nomad does it: 500 becomes -12"

@@ -58,7 +58,6 @@ pub struct Refusal {
 }
 
 /// Returns the errors that servers of the simulated version report. Some have several lines.
-#[must_use]
 pub fn validate(job: &Job) -> Vec<String> {
     validate_for(job, &followed())
 }
@@ -83,7 +82,6 @@ fn validate_for(job: &Job, version: &Version) -> Vec<String> {
 
 /// Returns the errors that servers of a version report for a job from a file. They are separate for
 /// each part of the job, without titles. Ports, and groups without tasks, must be checked in the file.
-#[must_use]
 pub fn refusals(job: &Job, version: &Version) -> Vec<Refusal> {
     let mut found = Vec::new();
     for (group, task, errors) in errors_by_part(job, version) {
@@ -99,7 +97,6 @@ pub fn refusals(job: &Job, version: &Version) -> Vec<Refusal> {
 }
 
 /// Like [`refusals`], but returns each single error, with the byte offset of its cause. `written` is the block `job`.
-#[must_use]
 pub fn located_refusals(
     job: &Job,
     written: &JobFileBlock,
@@ -148,7 +145,6 @@ fn errors_by_part(job: &Job, version: &Version) -> Vec<(Option<usize>, Option<us
 }
 
 /// Returns whether a path, relative to a task's directory, leads out of its allocation's directory.
-#[must_use]
 pub fn escapes(path: &str) -> bool {
     escapes_from(1, path)
 }

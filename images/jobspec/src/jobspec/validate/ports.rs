@@ -67,7 +67,6 @@ impl<'a> UsedPorts<'a> {
 
 /// Returns the errors in the ports of a group, and in those that its tasks define in the old way, each
 /// with its position.
-#[must_use]
 pub fn errors(group: &[Port<'_>], tasks: &[(&str, Vec<Port<'_>>)]) -> Vec<(usize, String)> {
     let mut found = Vec::new();
     let mut seen = UsedPorts::default();
@@ -111,7 +110,6 @@ pub struct PortUser<'a> {
 }
 
 /// Returns the errors in the ports that a task's services use. (Those of a group's services are not checked.)
-#[must_use]
 pub fn unknown_port_errors(
     services: &[PortUser<'_>],
     labels: &BTreeSet<&str>,
@@ -212,7 +210,6 @@ fn port_user(service: &Service) -> PortUser<'_> {
 }
 
 /// Returns whether a check of this type needs a port. Unlike elsewhere in Nomad, case matters here.
-#[must_use]
 pub fn needs_port(check_type: &str) -> bool {
     matches!(check_type, "grpc" | "http" | "tcp")
 }

@@ -54,7 +54,6 @@ pub const CHANGES: &[Release] = &[
 ///
 /// # Panics
 /// In debug builds, if a release is missing in [`CHANGES`].
-#[must_use]
 pub fn has_change(version: &Version, since: &[Release]) -> bool {
     debug_assert!(
         since.iter().all(|release| CHANGES.contains(release)),

@@ -45,10 +45,6 @@ pub enum JobStatus {
 /// A version of a registered job.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct Job {
     #[serde(rename = "ID")]
     pub id: String,
@@ -88,13 +84,11 @@ pub struct Job {
 
 impl Job {
     /// Returns whether it is started at certain times, and never runs itself.
-    #[must_use]
     pub fn is_periodic(&self) -> bool {
         self.periodic.is_some()
     }
 
     /// Returns whether it is a template for dispatched jobs, and never runs itself.
-    #[must_use]
     pub fn is_parameterized(&self) -> bool {
         self.parameterized_job.is_some() && !self.dispatched
     }
@@ -103,10 +97,6 @@ impl Job {
 /// The times at which a job is started.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct Periodic {
     pub enabled: bool,
     pub spec: String,
@@ -135,10 +125,6 @@ impl Default for Periodic {
 /// What a dispatch of a parameterized job must and may contain.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct Parameterized {
     /// `optional`, `required` or `forbidden`.
     pub payload: String,
@@ -160,10 +146,6 @@ impl Default for Parameterized {
 /// The limits for a group's count, and the settings of an autoscaler.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct Scaling {
     #[serde(rename = "Type")]
     pub scaling_type: String,
@@ -188,10 +170,6 @@ impl Default for Scaling {
 /// A change of a group's count through `scale`, or a message of an autoscaler.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct ScalingEvent {
     pub time: Nanos,
     pub previous_count: i64,
@@ -207,10 +185,6 @@ pub struct ScalingEvent {
 /// When a task of a group runs.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-#[allow(
-    missing_docs,
-    reason = "the variants are Nomad's, documented in its API reference"
-)]
 pub enum Hook {
     #[default]
     Prestart,
@@ -221,10 +195,6 @@ pub enum Hook {
 /// Marks a task that runs before, during or after the main tasks.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct Lifecycle {
     pub hook: Hook,
     pub sidecar: bool,
@@ -233,10 +203,6 @@ pub struct Lifecycle {
 /// What to do with a group's allocations while their client is disconnected.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct Disconnect {
     pub lost_after: Option<Nanos>,
     pub stop_on_client_after: Option<Nanos>,
@@ -249,10 +215,6 @@ pub struct Disconnect {
 /// A file or environment variables that are created from a template.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct Template {
     /// A file in the task's folder that contains the template.
     pub source_path: String,
@@ -290,10 +252,6 @@ impl Default for Template {
 /// The file for the payload in the task of a dispatched job.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct DispatchPayload {
     /// Relative to the task's `local` directory.
     pub file: String,
@@ -302,10 +260,6 @@ pub struct DispatchPayload {
 /// Tasks that are placed together on a node.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct TaskGroup {
     pub name: String,
     pub count: i64,
@@ -330,7 +284,6 @@ pub struct TaskGroup {
 
 impl TaskGroup {
     /// Returns how long its allocations can be unknown before they are lost.
-    #[must_use]
     pub fn lost_after(&self) -> Option<Nanos> {
         let own = self.disconnect.as_ref().and_then(|d| d.lost_after);
         own.or(self.max_client_disconnect.filter(|_| uses_old_fields()))
@@ -338,7 +291,6 @@ impl TaskGroup {
     }
 
     /// Returns how long a client without a connection to the servers keeps its allocations.
-    #[must_use]
     pub fn stop_on_client_after(&self) -> Option<Nanos> {
         let own = self
             .disconnect
@@ -351,14 +303,12 @@ impl TaskGroup {
     }
 
     /// Returns whether allocations are replaced while they are unknown.
-    #[must_use]
     pub fn replaces_disconnected(&self) -> bool {
         let own = self.disconnect.as_ref().and_then(|d| d.replace);
         own.unwrap_or(!(self.prevent_reschedule_on_lost && uses_old_fields()))
     }
 
     /// Returns which allocation is kept when the client comes back.
-    #[must_use]
     pub fn reconcile(&self) -> &str {
         let own = self.disconnect.as_ref().map(|d| d.reconcile.as_str());
         own.filter(|own| !own.is_empty()).unwrap_or("best_score")
@@ -373,10 +323,6 @@ fn uses_old_fields() -> bool {
 /// A process of a group.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct Task {
     pub name: String,
     pub driver: String,
@@ -402,10 +348,6 @@ pub struct Task {
 
 /// The rotation of a task's logs.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct LogConfig {
     #[serde(rename = "MaxFiles")]
     pub max_files: i64,
@@ -415,10 +357,6 @@ pub struct LogConfig {
 
 /// The resources that a task needs on its node.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 #[serde(default)]
 pub struct Resources {
     /// MHz.
@@ -447,10 +385,6 @@ impl Default for Resources {
 /// The ports of a group.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct Network {
     pub mode: String,
     pub device: String,
@@ -463,10 +397,6 @@ pub struct Network {
 /// A named port. The `value` 0 means a dynamic port that was not selected yet.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct Port {
     pub label: String,
     pub value: u16,

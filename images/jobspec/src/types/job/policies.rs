@@ -8,10 +8,6 @@ use crate::types::SECOND;
 /// How new versions are deployed.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct UpdateStrategy {
     pub stagger: Nanos,
     pub max_parallel: i64,
@@ -44,10 +40,6 @@ impl Default for UpdateStrategy {
 /// How allocations are moved from a draining node.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct MigrateStrategy {
     pub max_parallel: i64,
     pub health_check: String,
@@ -58,10 +50,6 @@ pub struct MigrateStrategy {
 /// How a task is restarted on its node.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct RestartPolicy {
     pub attempts: i64,
     pub interval: Nanos,
@@ -73,10 +61,6 @@ pub struct RestartPolicy {
 /// How a failed allocation is replaced on another node.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct ReschedulePolicy {
     pub attempts: i64,
     pub interval: Nanos,
@@ -89,10 +73,6 @@ pub struct ReschedulePolicy {
 
 /// A required condition for nodes.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct Constraint {
     #[serde(rename = "LTarget", default)]
     pub l_target: String,
@@ -104,10 +84,6 @@ pub struct Constraint {
 
 /// A preferred condition for nodes.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct Affinity {
     #[serde(rename = "LTarget", default)]
     pub l_target: String,
@@ -122,10 +98,6 @@ pub struct Affinity {
 /// The distribution of allocations over the values of an attribute.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct Spread {
     pub attribute: String,
     pub weight: i64,
@@ -135,10 +107,6 @@ pub struct Spread {
 /// The share of one value in a [`Spread`].
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[allow(
-    missing_docs,
-    reason = "the fields are Nomad's, documented in its API reference"
-)]
 pub struct SpreadTarget {
     pub value: String,
     pub percent: u8,

@@ -38,7 +38,6 @@ pub struct BlockedEgress<'l> {
 
 impl<'l> BlockedEgress<'l> {
     /// Returns `None` for any other line.
-    #[must_use]
     pub fn parse(line: &'l str) -> Option<Self> {
         let mut words = line.strip_prefix("blocked: ")?.split_whitespace();
         Some(Self {

@@ -69,7 +69,6 @@ pub struct UnparsedAgentFile {
 
 impl UnparsedAgentFile {
     /// Returns the error message.
-    #[must_use]
     pub fn message(&self) -> String {
         match &self.downloaded {
             Some(address) => format!(
@@ -209,7 +208,6 @@ impl MergedAgentConfig {
     }
 
     /// Parses an agent's files, given as path and text. Their names do not matter.
-    #[must_use]
     pub fn of(files: &[(String, String)]) -> Self {
         let mut read = Self::default();
         for (path, text) in files {
@@ -230,7 +228,6 @@ impl MergedAgentConfig {
     /// Parses the agent's files that executing the user data created, given as path and text. For
     /// values that did not change, the places are copied from `parsed`, which was parsed from the
     /// text of the user data.
-    #[must_use]
     pub fn left(files: &[(String, String)], parsed: &Self) -> Self {
         let mut left = Self::of(files);
         left.executed = true;
@@ -251,7 +248,6 @@ impl MergedAgentConfig {
     }
 
     /// Replaces places on the machine with those in the user's files, where `source_of` knows them.
-    #[doc(hidden)]
     pub fn relocate(&mut self, source_of: impl Fn(&Site) -> Option<Site>) {
         for file in &mut self.files {
             relocate(file.sites(), &source_of);
@@ -267,7 +263,6 @@ impl MergedAgentConfig {
     }
 
     /// Returns whether no file of the agent was found.
-    #[must_use]
     pub fn is_empty(&self) -> bool {
         self.files.is_empty()
     }
@@ -291,23 +286,19 @@ impl MergedAgentConfig {
     }
 
     /// Returns a setting by its path, e.g. `server.server_join.retry_join`. The last file wins.
-    #[must_use]
     pub fn get(&self, key: &str) -> Option<AgentConfigEntry> {
         self.iter().rfind(|setting| setting.key == key).cloned()
     }
 
     /// Returns a boolean setting; `None` if it is not set.
-    #[must_use]
     pub fn flag(&self, key: &str) -> Option<bool> {
         self.get(key)?.value.as_bool()
     }
 
-    #[doc(hidden)]
     pub fn is_on(&self, key: &str) -> bool {
         self.flag(key) == Some(true)
     }
 
-    #[doc(hidden)]
     pub fn text(&self, key: &str) -> Option<String> {
         self.get(key)?.value.to_text()
     }
@@ -316,13 +307,11 @@ impl MergedAgentConfig {
         Some((self.text(key)?, self.get(key)?.site))
     }
 
-    #[doc(hidden)]
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = &AgentConfigEntry> {
         self.files.iter().flat_map(|file| &file.settings)
     }
 
     /// Returns all settings. Keys in blocks have paths.
-    #[must_use]
     pub fn settings(&self) -> Vec<AgentConfigEntry> {
         self.iter().cloned().collect()
     }
@@ -335,34 +324,29 @@ impl MergedAgentConfig {
     }
 
     /// Returns the empty blocks of a file: path, place. [`MergedAgentConfig::settings`] does not contain them.
-    #[must_use]
     pub fn empty_blocks(&self, path: &str) -> Vec<(String, Site)> {
         let files = self.files.iter().filter(|file| file.path == path);
         files.flat_map(|file| file.empty.clone()).collect()
     }
 
     /// Returns the role that the configuration enables.
-    #[must_use]
     pub fn role(&self) -> Option<Role> {
         let mut roles = [Role::Server, Role::Client].into_iter();
         roles.find(|role| self.is_on(&format!("{role}.enabled")))
     }
 
     /// Returns whether it uses a Consul on another machine.
-    #[doc(hidden)]
     pub fn has_remote_consul(&self) -> bool {
         self.text("consul.address")
             .is_some_and(|at| !at.contains("127.0.0.1") && !at.contains("localhost"))
     }
 
     /// Returns the addresses and `provider=` texts with which it joins others, with their places.
-    #[must_use]
     pub fn joins(&self) -> Vec<(String, Site)> {
         self.join_texts(Value::to_text)
     }
 
     /// Returns the same texts, including those with `${...}`, which the machine's shell fills in.
-    #[must_use]
     pub fn joins_as_written(&self) -> Vec<(String, Site)> {
         self.join_texts(|value| match value {
             Value::Unknown(unknown) => as_written(unknown).map(str::to_owned),
@@ -388,7 +372,6 @@ impl MergedAgentConfig {
     }
 
     /// Returns the path of the last file that sets a key.
-    #[must_use]
     pub fn file_of(&self, key: &str) -> Option<&str> {
         let file = self
             .files
@@ -398,7 +381,6 @@ impl MergedAgentConfig {
     }
 
     /// Returns the paths of the files, each once.
-    #[must_use]
     pub fn paths(&self) -> Vec<&str> {
         let mut paths: Vec<&str> = self.files.iter().map(|file| file.path.as_str()).collect();
         // A file that is written in several pieces has several entries.
@@ -408,7 +390,6 @@ impl MergedAgentConfig {
 
     /// Returns the beginning of the first file, as the place for messages about the whole
     /// configuration.
-    #[must_use]
     pub fn site(&self) -> Option<Site> {
         self.files.first()?.start.clone()
     }

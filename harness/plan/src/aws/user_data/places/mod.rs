@@ -26,7 +26,6 @@ impl fmt::Debug for TextOrigins {
 
 impl TextOrigins {
     /// Returns the places of a configuration's texts. Its folder is not read.
-    #[must_use]
     pub fn of(configuration: &TerraformConfiguration, _dir: &Path) -> Self {
         Self {
             provenance: Arc::clone(configuration.provenance()),
@@ -35,7 +34,6 @@ impl TextOrigins {
     }
 
     /// Returns the place of each line of a rendered text; `None` if it is unknown or ambiguous.
-    #[must_use]
     pub fn locate(&self, text: &str) -> Vec<Option<Site>> {
         if let Some(sites) = self.provenance.of(text) {
             return sites.to_vec();
@@ -49,8 +47,6 @@ impl TextOrigins {
 
     /// Returns ` (FILE:LINE)` for a line of a text, from 0, or nothing if its place is unknown. A value with several
     /// lines has no place, and follows the last line that has one.
-    #[doc(hidden)]
-    #[must_use]
     pub fn mention(&self, text: &str, line: usize) -> String {
         let mut sites = self.locate(text);
         sites.truncate(line + 1);

@@ -67,14 +67,12 @@ const CAPABILITIES: &[&str] = &[
 pub(super) const LOG_DRIVERS: &[&str] = &["json-file", "local", "none"];
 
 /// Returns whether containers of clients can have a capability, e.g. `NET_RAW`: only Docker's defaults.
-#[must_use]
 pub fn allows_capability(name: &str) -> bool {
     let name = name.to_ascii_uppercase();
     CAPABILITIES.contains(&name.trim_start_matches("CAP_"))
 }
 
 /// Returns whether containers of clients can have a security option, e.g. `no-new-privileges`.
-#[must_use]
 pub fn allows_security_option(option: &str) -> bool {
     option.starts_with("no-new-privileges") || option.starts_with("label")
 }
