@@ -90,6 +90,7 @@ impl Failure {
 #[error("{}", .0.iter().map(|(message, _)| message.as_str()).collect::<Vec<_>>().join("\n"))]
 struct InFiles(Vec<(String, Option<String>)>);
 
+#[doc(hidden)]
 impl Failure {
     /// A problem of this machine: Docker, disk, network.
     pub fn environment(error: impl Into<Box<dyn Error + Send + Sync>>) -> Self {
@@ -245,9 +246,9 @@ impl From<ApiError> for Failure {
 impl From<StartError> for Failure {
     fn from(error: StartError) -> Self {
         match error {
-            StartError::Arch => Self::environment(error),
             StartError::Connect(error) => error.into(),
             StartError::Up(error) => error.into(),
+            _ => Self::environment(error),
         }
     }
 }

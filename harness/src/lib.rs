@@ -1,5 +1,6 @@
 #![doc = include_str!("front_page.md")]
 
+#[warn(missing_docs)]
 mod api;
 mod newer_nomad;
 
@@ -37,27 +38,18 @@ pub mod matrix;
 #[doc(hidden)]
 pub mod settings;
 
-pub mod target {
-    //! Running clusters, local or on AWS, and the operations that they support.
-
-    pub use rehearse_nomad::target::*;
-}
-
 pub mod prelude {
     //! Everything that a test needs: `use nomad_harness::prelude::*;`.
 
-    pub use crate::fault::Fault;
-    pub use crate::report::{Report, Verdict};
     #[cfg(feature = "scenario-tests")]
     pub use crate::scenario_tests;
-    pub use crate::spec::Arch;
     #[cfg(feature = "testcontainers")]
     pub use crate::testcontainers::{
         ContainerAsync, GenericImage, ImageExt, core::WaitFor, runners::AsyncRunner,
     };
     pub use crate::{
-        Cluster, ClusterBuilder, ClusterExt, Deployment, EngineKind, Gate, Job, Rehearsal, Source,
-        Terraform, TestResult, compare,
+        Arch, Cluster, ClusterBuilder, ClusterExt, Deployment, EngineKind, FailureKind, Fault,
+        Gate, Job, Rehearsal, Report, Source, Terraform, TestResult, Verdict, compare,
     };
 }
 
@@ -71,17 +63,21 @@ pub use self::api::{
     ClusterExt, Deployment, Finding, FindingKind, Instance, Job, Outcome, Rehearsal, Results,
     TaskOutput, Traffic, TrafficReport, compare,
 };
-pub use rehearse_cluster::{Agent, Cluster, ClusterBuilder, Source};
+#[doc(inline)]
+pub use self::failure::{Failure, FailureKind};
+#[doc(inline)]
+pub use self::from::Terraform;
+#[doc(inline)]
+pub use rehearse_cluster::{
+    Agent, AgentInfo, AgentName, AgentState, Api, ApiError, Arch, Cluster, ClusterBuilder,
+    Companion, ControlError, DataSize, EngineInfo, EngineKind, LifecycleError, Role, Source,
+    StartError, Subnet, TimeScale, nomad,
+};
 #[cfg(feature = "testcontainers")]
 pub use rehearse_cluster::{dev_agent, testcontainers};
-pub use rehearse_nomad::client as nomad;
-pub use rehearse_nomad::{companion, measure, spec};
-pub use rehearse_scenario::{fault, report};
 #[doc(inline)]
-pub use {
-    self::failure::{Failure, FailureKind},
-    self::from::Terraform,
-    rehearse_cluster::StartError,
-    rehearse_cluster::engine::{EngineKind, EngineRequest},
-    rehearse_scenario::compare::Gate,
+pub use rehearse_scenario::{
+    compare::Gate,
+    fault::Fault,
+    report::{Report, Verdict},
 };

@@ -28,6 +28,7 @@ use testcontainers::bollard::models::{HostConfig, PortBinding};
 use testcontainers::core::{ContainerPort, CopyToContainer, ImageSelection, WaitFor};
 use testcontainers::{ContainerAsync, ContainerRequest, Image, ImageExt as _, TestcontainersError};
 
+use crate::cluster::BuilderInternals as _;
 use crate::docker::{self, ConnectError, labels};
 use crate::engine::{self, AGENT_USER, AgentProgram, EngineError, EngineRequest};
 use crate::progress::ProgressReporter;

@@ -46,18 +46,17 @@ pub mod progress;
 #[cfg(feature = "testcontainers")]
 pub use testcontainers;
 
-pub use rehearse_nomad::client as nomad;
-pub use rehearse_nomad::companion;
-
 #[doc(inline)]
 pub use self::{
     cluster::{Agent, Cluster, ClusterBuilder, StartError},
     engine::{EngineKind, companion::Source},
+    local::LifecycleError,
 };
 #[doc(inline)]
 pub use rehearse_nomad::{
-    client::{Api, ApiError},
-    spec::{AgentName, Arch, Role},
-    target::{AgentState, ControlError},
+    client::{self as nomad, Api, ApiError},
+    companion::Companion,
+    spec::{AgentName, Arch, DataSize, Role, Subnet},
+    target::{AgentInfo, AgentState, ControlError, EngineInfo},
     time_scale::TimeScale,
 };

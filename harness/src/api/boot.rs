@@ -1,7 +1,7 @@
 //! Boots a Terraform configuration in a test.
 
 use futures::future::BoxFuture;
-use rehearse_cluster::cluster::disclose;
+use rehearse_cluster::cluster::{BuilderInternals as _, ClusterInternals as _, disclose};
 use rehearse_cluster::local::ClusterRequest;
 use rehearse_cluster::{Cluster, ClusterBuilder};
 use rehearse_nomad::spec::Role;
@@ -43,7 +43,7 @@ impl Terraform {
             &test.host(),
         ))
         .await?;
-        let cluster = Cluster::new(cluster, test.setup);
+        let cluster = test.setup.adopt(cluster);
         let coverage = coverage.expect("it has a configuration");
         let adoption = cluster.inner().record().spec.adoption.as_ref();
         let tested = differences::tested(adoption.expect("it has agents"), &coverage, true);

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::time::Duration;
 
+use rehearse_cluster::cluster::ClusterInternals as _;
 use rehearse_cluster::local::{LocalCluster, StateRoot};
 use rehearse_cluster::progress::ProgressReporter;
 use rehearse_cluster::{Agent, Cluster};
@@ -41,14 +42,14 @@ pub trait ClusterExt: Sealed {
     ///
     /// # Errors
     /// The same as those of `rehearse job run`: the line of a mistake, or what a failed task has written last.
-    async fn deploy(&self, job: impl Into<Job>) -> Result<Deployment<'static>, Failure>;
+    async fn deploy(&self, job: impl Into<Job>) -> Result<Deployment, Failure>;
 
     /// Returns any job of the cluster, e.g. one that your own tool has registered. `job` is `ID@NAMESPACE`, or an ID that
     /// only one namespace has. This does not wait for the job to run; [`Deployment::settled`] does.
     ///
     /// # Errors
     /// If there is no such job, or the ID is in several namespaces.
-    async fn job(&self, job: &str) -> Result<Deployment<'static>, Failure>;
+    async fn job(&self, job: &str) -> Result<Deployment, Failure>;
 
     /// Sets one key of a Nomad variable, and keeps its other keys. Templates that read it follow a moment later.
     ///
@@ -92,11 +93,11 @@ pub trait ClusterExt: Sealed {
 }
 
 impl ClusterExt for Cluster {
-    async fn deploy(&self, job: impl Into<Job>) -> Result<Deployment<'static>, Failure> {
+    async fn deploy(&self, job: impl Into<Job>) -> Result<Deployment, Failure> {
         deploy(self, job.into(), None).await
     }
 
-    async fn job(&self, job: &str) -> Result<Deployment<'static>, Failure> {
+    async fn job(&self, job: &str) -> Result<Deployment, Failure> {
         Box::pin(Deployment::find(self, job)).await
     }
 

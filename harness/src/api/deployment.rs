@@ -1,13 +1,13 @@
 //! A job on a test's cluster.
 
 use std::collections::BTreeSet;
-use std::marker::PhantomData;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures::TryFutureExt as _;
 use rehearse_cluster::Cluster;
+use rehearse_cluster::cluster::ClusterInternals as _;
 use rehearse_nomad::client::{Api, ApiError};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::escape;
@@ -46,15 +46,13 @@ pub(super) const INTERVAL: Duration = Duration::from_millis(100);
 ///
 /// Each method asks Nomad, so the value follows all versions of the job. Dropping it does not stop the job.
 ///
-/// It borrows nothing, so write `Deployment<'static>`. It works until its [`Cluster`] is dropped.
+/// It borrows nothing, and works until its [`Cluster`] is dropped.
 #[derive(Clone, Debug)]
-pub struct Deployment<'c> {
+pub struct Deployment {
     pub(super) cluster: Arc<Cluster>,
     pub(super) name: JobName,
     pub(super) changes: Vec<String>,
     pub(super) timeout: Duration,
-    /// The parameter is released.
-    lifetime: PhantomData<&'c ()>,
 }
 
 pub(super) fn failed(why: impl ToString) -> Failure {
@@ -69,7 +67,7 @@ fn port_labels(job: &Value) -> BTreeSet<String> {
         .collect()
 }
 
-impl Deployment<'_> {
+impl Deployment {
     pub(super) async fn find(cluster: &Cluster, written: &str) -> Result<Self, Failure> {
         let jobs = all_jobs(&servers(cluster).await?).await?;
         Ok(Self {
@@ -77,19 +75,7 @@ impl Deployment<'_> {
             name: find_job(written, &jobs)?,
             changes: Vec::new(),
             timeout: DEFAULT_TIMEOUT,
-            lifetime: PhantomData,
         })
-    }
-
-    /// Returns a copy whose type names no lifetime.
-    pub(super) fn to_static(&self) -> Deployment<'static> {
-        Deployment {
-            cluster: self.cluster.clone(),
-            name: self.name.clone(),
-            changes: self.changes.clone(),
-            timeout: self.timeout,
-            lifetime: PhantomData,
-        }
     }
 
     pub(super) fn cluster(&self) -> Result<&Cluster, Failure> {

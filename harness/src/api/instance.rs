@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 
 use rehearse_cluster::Agent;
+use rehearse_cluster::cluster::ClusterInternals as _;
 use rehearse_cluster::docker::ExecChunk;
 use rehearse_nomad::client::Stream;
 use rehearse_nomad::client::types::AllocStub;
@@ -14,11 +15,11 @@ use crate::{Deployment, Failure, TaskOutput};
 /// An allocation of a [`Deployment`].
 #[derive(Clone, Debug)]
 pub struct Instance {
-    of: Deployment<'static>,
+    of: Deployment,
     alloc: AllocStub,
 }
 
-impl Deployment<'_> {
+impl Deployment {
     /// Returns the allocations that Nomad lists as running, by their names. Like Nomad, it learns of a dead client
     /// only after some time.
     ///
@@ -104,7 +105,7 @@ impl Deployment<'_> {
         all.retain(|alloc| is_wanted(alloc) && cluster.agent(&alloc.node_name).is_some());
         all.sort_by(|first, second| first.name.cmp(&second.name));
         let instances = all.into_iter().map(|alloc| Instance {
-            of: self.to_static(),
+            of: self.clone(),
             alloc,
         });
         Ok(instances.collect())

@@ -4,7 +4,7 @@ use std::time::Instant;
 
 use futures::future::BoxFuture;
 use rehearse_cluster::Cluster;
-use rehearse_cluster::cluster::disclose;
+use rehearse_cluster::cluster::{ClusterInternals as _, disclose};
 use rehearse_nomad::client::types::{AllocStub, TaskState};
 use rehearse_nomad::client::{Api, ApiError, DEFAULT_NAMESPACE, cause};
 use rehearse_nomad::directory::AgentDirectory;
@@ -27,7 +27,7 @@ pub(super) fn deploy<'c>(
     cluster: &'c Cluster,
     job: Job,
     replaces: Option<&'c JobName>,
-) -> BoxFuture<'c, Result<Deployment<'static>, Failure>> {
+) -> BoxFuture<'c, Result<Deployment, Failure>> {
     Box::pin(async move {
         noting_load(run(cluster, job, replaces))
             .await
@@ -39,7 +39,7 @@ async fn run(
     cluster: &Cluster,
     job: Job,
     replaces: Option<&JobName>,
-) -> Result<Deployment<'static>, Failure> {
+) -> Result<Deployment, Failure> {
     let mut jobs = JobsToStart {
         files: read_all(std::slice::from_ref(&job))?,
         within: job.timeout,
@@ -216,13 +216,13 @@ fn last_exit_code(task: &TaskState) -> Option<i64> {
     end.details.get("exit_code")?.parse().ok()
 }
 
-impl Deployment<'_> {
+impl Deployment {
     /// Deploys the next version of the job, promotes its healthy canaries, and waits until the old instances have
     /// ended. This value keeps working; the returned one has the [changes](Deployment::changes) of the new version.
     ///
     /// # Errors
     /// As for [`deploy`](crate::ClusterExt::deploy). Also if the job is another one, or has not changed.
-    pub async fn roll_out(&self, job: impl Into<Job>) -> Result<Deployment<'static>, Failure> {
+    pub async fn roll_out(&self, job: impl Into<Job>) -> Result<Deployment, Failure> {
         let id = self.id();
         let old = self.api().await?.job(id).await?.version;
         let next = deploy(self.cluster()?, job.into(), Some(&self.name)).await?;
@@ -311,7 +311,7 @@ impl Deployment<'_> {
         })
         .await;
 
-        let mut child = self.to_static();
+        let mut child = self.clone();
         child.name.id.clone_from(&id);
         let output = child.all_logs().await;
         let Err(error) = ended else {

@@ -1,7 +1,7 @@
 //! Runs a scenario in a test.
 
 use futures::future::BoxFuture;
-use rehearse_cluster::cluster::disclose;
+use rehearse_cluster::cluster::{BuilderInternals as _, ClusterInternals as _, disclose};
 use rehearse_cluster::local::folder_for_test;
 use rehearse_cluster::{Cluster, ClusterBuilder};
 use rehearse_nomad::exit::Exit;

@@ -5,6 +5,7 @@ use std::sync::LazyLock;
 use std::time::Duration;
 
 use rehearse_cluster::Cluster;
+use rehearse_cluster::cluster::ClusterInternals as _;
 use rehearse_cluster::local::{LocalCluster, StateRoot};
 use rehearse_scenario::runner::BusyWatch;
 use rehearse_scenario::workload::{RequestOrigin, RunningWorkload, route};
@@ -33,7 +34,7 @@ pub struct TrafficReport {
     was_busy: bool,
 }
 
-impl Deployment<'_> {
+impl Deployment {
     /// Starts to send 50 requests `GET path` each second to the healthy instances in turn, as scenarios do. `port` is
     /// the label of a port, or the name of a service. An instance still gets requests for 1 s after Nomad has begun to
     /// stop it, as from a real proxy. No request is repeated, unless a static port refuses the connection.

@@ -41,17 +41,19 @@ pub struct BootSettings {
     pub static_join: bool,
 }
 
+impl BootSettings {
+    pub fn for_folder(self, dir: impl Into<PathBuf>) -> Terraform {
+        Terraform {
+            dir: dir.into(),
+            settings: self,
+        }
+    }
+}
+
 impl Terraform {
     /// Uses the configuration in this folder.
     pub fn folder(dir: impl Into<PathBuf>) -> Self {
-        Self::with(dir, BootSettings::default())
-    }
-
-    pub fn with(dir: impl Into<PathBuf>, settings: BootSettings) -> Self {
-        Self {
-            dir: dir.into(),
-            settings,
-        }
+        BootSettings::default().for_folder(dir)
     }
 
     /// Sets a variable, as `terraform plan -var` does.

@@ -1,5 +1,6 @@
 //! The conformance suite on the simulated agent, and on real Nomad.
 
+use rehearse_cluster::cluster::ClusterInternals as _;
 use rehearse_conformance::{self, CaseVerdict, ConformanceOptions};
 use rehearse_nomad::target::Target as _;
 

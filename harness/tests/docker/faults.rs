@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use nomad_harness::Cluster;
+use rehearse_cluster::cluster::ClusterInternals as _;
 use rehearse_nomad::client::Query;
 use rehearse_nomad::poll::{PollOutcome, eventually};
 use rehearse_nomad::spec::AgentName;

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use nomad_harness::{Agent, Cluster, ClusterBuilder, ClusterExt as _, Job, Source};
+use rehearse_cluster::cluster::{BuilderInternals as _, ClusterInternals as _};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::timeline::TimelineRecorder;
 use rehearse_scenario::fault::Fault;

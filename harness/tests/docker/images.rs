@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use futures::StreamExt as _;
+use rehearse_cluster::cluster::ClusterInternals as _;
 use rehearse_cluster::docker::archive::{ArchiveContent, ImageRecipe};
 use rehearse_cluster::docker::{ContainerPlan, Labels, LayerPlan, labels};
 use rehearse_nomad::spec::Arch;

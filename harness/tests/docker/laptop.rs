@@ -4,6 +4,7 @@ use std::os::unix::fs::{PermissionsExt as _, symlink};
 use std::path::{Path, PathBuf};
 
 use nomad_harness::Cluster;
+use rehearse_cluster::cluster::ClusterInternals as _;
 use rehearse_cluster::engine::provide;
 use rehearse_cluster::progress::ProgressReporter;
 use rehearse_nomad::spec::Arch;

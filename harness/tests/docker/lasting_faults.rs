@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use nomad_harness::{Agent, Cluster, ClusterExt as _};
+use rehearse_cluster::cluster::{BuilderInternals as _, ClusterInternals as _};
 use rehearse_cluster::engine::EngineRequest;
 use rehearse_nomad::agent_config::{CONFIG_DIR, CONFIG_FILE};
 use rehearse_nomad::poll::{PollOutcome, eventually};

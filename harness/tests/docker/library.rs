@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use rehearse_cluster::cluster::ClusterInternals as _;
 use rehearse_nomad::poll::{PollOutcome, eventually};
 use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::{AgentState, Target as _};

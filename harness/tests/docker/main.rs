@@ -54,6 +54,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use nomad_harness::{Cluster, ClusterBuilder};
+use rehearse_cluster::cluster::BuilderInternals as _;
 use rehearse_cluster::docker::{self, AgentRuntime, labels};
 use rehearse_cluster::engine::EngineKind;
 use rehearse_cluster::process::ProcessRuntime;

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use rehearse_cluster::cluster::ClusterInternals as _;
 use rehearse_cluster::engine::{DEFAULT_VERSION, release};
 use rehearse_nomad::spec::Arch;
 use tokio::process::Command;

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 
 use futures::{StreamExt as _, stream};
 use nomad_harness::Cluster;
+use rehearse_cluster::cluster::ClusterInternals as _;
 use rehearse_cluster::process;
 use rehearse_conformance::{self, CaseVerdict, ConformanceCase, ConformanceOptions};
 use rehearse_nomad::target::Target as _;

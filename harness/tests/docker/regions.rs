@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use nomad_harness::ClusterBuilder;
-use rehearse_cluster::cluster::StartError;
+use rehearse_cluster::cluster::{BuilderInternals as _, StartError};
 use rehearse_cluster::local::UpError;
 
 use super::Sandbox;

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use futures::StreamExt as _;
 use nomad_harness::{Agent, Cluster, ClusterBuilder};
+use rehearse_cluster::cluster::{BuilderInternals as _, ClusterInternals as _};
 use rehearse_cluster::docker::{ContainerState, ExecChunk};
 use rehearse_nomad::poll::{PollOutcome, eventually};
 use rehearse_tools::docker::CLIENT;

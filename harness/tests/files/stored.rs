@@ -5,6 +5,7 @@ use std::path::Path;
 use std::process::Command;
 
 use nomad_harness::Cluster;
+use rehearse_cluster::cluster::BuilderInternals as _;
 use rehearse_cluster::local::StateRoot;
 use rehearse_live::cluster::{MachineChange, MachineJournal};
 use rehearse_nomad::spec::{AgentName, Role};

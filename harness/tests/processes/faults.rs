@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use nomad_harness::Cluster;
+use rehearse_cluster::cluster::ClusterInternals as _;
 use rehearse_nomad::poll::{PollOutcome, eventually};
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{AgentState, Capability, Target as _};

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use nomad_harness::{Cluster, ClusterBuilder, ClusterExt as _, Job};
+use rehearse_cluster::cluster::BuilderInternals as _;
 use rehearse_nomad::poll::{PollOutcome, eventually};
 
 use super::needs::find;

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::process::Stdio;
 
+use rehearse_cluster::cluster::ClusterInternals as _;
 use rehearse_nomad::poll::{PollOutcome, eventually};
 use rehearse_nomad::target::Target as _;
 use tokio::io::{AsyncBufReadExt as _, BufReader};

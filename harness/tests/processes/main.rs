@@ -22,6 +22,7 @@ use std::process::{Output, Stdio};
 use std::time::Duration;
 
 use nomad_harness::{Cluster, ClusterBuilder};
+use rehearse_cluster::cluster::BuilderInternals as _;
 use rehearse_cluster::engine::EngineKind;
 use rehearse_nomad::environment::Environment;
 use rehearse_nomad::poll::{PollOutcome, eventually};

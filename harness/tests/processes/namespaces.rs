@@ -4,10 +4,9 @@ use std::error::Error as _;
 use std::os::unix::fs::PermissionsExt as _;
 
 use nomad_harness::prelude::*;
+use rehearse_cluster::cluster::BuilderInternals as _;
 use rehearse_nomad::client::{ApiError, Query};
 use rehearse_nomad::poll::{PollOutcome, eventually};
-// A program that has imported `ClusterBuilder` through this glob now gets it through both.
-use nomad_harness::*;
 use serde_json::json;
 
 use super::needs::find;

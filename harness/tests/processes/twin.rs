@@ -5,6 +5,7 @@ use std::io::ErrorKind;
 use std::net::TcpListener;
 
 use nomad_harness::{Cluster, ClusterBuilder};
+use rehearse_cluster::cluster::{BuilderInternals as _, ClusterInternals as _};
 use rehearse_nomad::client::Query;
 use rehearse_nomad::target::Target as _;
 use serde_json::{Value, json};

@@ -15,7 +15,7 @@ async fn a_rollout_loses_no_request() -> TestResult {
     Ok(())
 }
 
-async fn a_single_shop() -> TestResult<(Cluster, Deployment<'static>)> {
+async fn a_single_shop() -> TestResult<(Cluster, Deployment)> {
     let cluster = Cluster::builder().servers(1).clients(1).start().await?;
     let shop = cluster.deploy(shop().var("count", 1)).await?;
     Ok((cluster, shop))

@@ -4,7 +4,7 @@ use rehearse_nomad::client::Api;
 use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_nomad::target::{AgentInfo, AgentState, ControlError, Target as _};
 
-use super::Cluster;
+use super::{Cluster, ClusterInternals as _};
 
 /// One agent of a running cluster.
 #[derive(Clone, Copy, Debug)]
@@ -14,10 +14,12 @@ pub struct Agent<'a> {
 }
 
 impl Agent<'_> {
+    /// Returns its name, e.g. `server-1`.
     pub fn name(&self) -> &AgentName {
         &self.info.name
     }
 
+    /// Returns whether it is a server or a client.
     pub fn role(&self) -> Role {
         self.info.role
     }

@@ -8,17 +8,17 @@ use rehearse_nomad::environment::Environment;
 use rehearse_nomad::spec::{AgentName, Arch, ClusterSpec, DataSize, Role, Subnet};
 use rehearse_nomad::time_scale::TimeScale;
 
-use super::Cluster;
 use super::setup::{Choices, TestClusterSetup};
+use super::{BuilderInternals as _, Cluster};
 use crate::docker::ConnectError;
 use crate::engine::companion::Source;
 use crate::engine::{EngineKind, EngineRequest};
 use crate::local::{ClusterRequest, JobNetwork, UpError};
 use crate::process::RuntimeChoice;
-use crate::progress::ProgressReporter;
 
 /// Why a cluster did not start.
 #[derive(thiserror::Error)]
+#[non_exhaustive]
 pub enum StartError {
     /// This machine's architecture is not supported, and no other was chosen.
     #[error("this machine's architecture is not supported (expected amd64, arm64 or s390x)")]
@@ -69,8 +69,8 @@ impl StartError {
 #[derive(Clone, Debug)]
 #[must_use = "a builder does nothing until it is started"]
 pub struct ClusterBuilder {
-    setup: TestClusterSetup,
-    choices: Choices,
+    pub(super) setup: TestClusterSetup,
+    pub(super) choices: Choices,
 }
 
 impl Default for ClusterBuilder {
@@ -82,7 +82,6 @@ impl Default for ClusterBuilder {
             setup: TestClusterSetup {
                 request,
                 environment: Environment::of_process(),
-                listener: None,
             },
             choices: Choices::default(),
         }
@@ -152,14 +151,6 @@ impl ClusterBuilder {
         self
     }
 
-    /// Sets where the agents' program comes from, with a version, a binary or an image.
-    pub fn engine_request(mut self, request: EngineRequest) -> Self {
-        self.choices.kind = Some(request.kind);
-        self.choices.is_whole_engine = true;
-        self.setup.request.engine = request;
-        self
-    }
-
     /// Sets the version of Nomad, e.g. `1.11.3`: the release to download, the version that the binary must have, or the
     /// one that simulated agents follow.
     pub fn nomad_version(mut self, version: impl Into<String>) -> Self {
@@ -170,6 +161,24 @@ impl ClusterBuilder {
     /// Runs this Nomad program.
     pub fn nomad_binary(mut self, path: impl Into<PathBuf>) -> Self {
         self.choices.binary = Some(path.into());
+        self
+    }
+
+    /// Sets the image to which Nomad's program is added, as `--base-image` does.
+    pub fn base_image(mut self, image: impl Into<String>) -> Self {
+        self.setup.request.engine.base_image = Some(image.into());
+        self
+    }
+
+    /// Sets the file with a licence for Nomad Enterprise.
+    pub fn license(mut self, path: impl Into<PathBuf>) -> Self {
+        self.setup.request.engine.license = Some(path.into());
+        self
+    }
+
+    /// Sets what scenarios upgrade the agents to, as `--upgrade-to` does: a version, a program or an image.
+    pub fn upgrade_to(mut self, target: impl Into<String>) -> Self {
+        self.setup.request.engine.upgrade_to = Some(target.into());
         self
     }
 
@@ -281,18 +290,6 @@ impl ClusterBuilder {
         self
     }
 
-    /// Sets a listener for what happens while the cluster starts. Without one, a line says what runs.
-    pub fn progress(mut self, progress: ProgressReporter) -> Self {
-        self.setup.listener = Some(progress);
-        self
-    }
-
-    /// Sets the environment: folders and the address of the Docker engine.
-    pub fn environment(mut self, environment: Environment) -> Self {
-        self.setup.environment = environment;
-        self
-    }
-
     /// Runs the agents as processes on this machine, without Docker. Their tasks can change your files, and reach your
     /// network. Such a cluster starts faster; for some faults it needs [`ClusterBuilder::all_faults`].
     pub fn as_processes(mut self) -> Self {
@@ -330,16 +327,4 @@ impl ClusterBuilder {
         let group = self.choices.name.take();
         Box::pin(super::shared::take_turn(self.into_setup()?, group)).await
     }
-
-    /// Fills in what the code has left open.
-    #[doc(hidden)]
-    pub fn into_setup(mut self) -> Result<TestClusterSetup, StartError> {
-        self.choices
-            .complete(&mut self.setup.request, &read_variable)?;
-        Ok(self.setup)
-    }
-}
-
-fn read_variable(name: &str) -> Option<String> {
-    Some(std::env::var_os(name)?.to_string_lossy().into_owned())
 }

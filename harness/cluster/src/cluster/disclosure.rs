@@ -23,7 +23,7 @@ pub fn disclose(text: &str) {
 }
 
 /// Adds a text to `target/rehearsals/tests.txt`.
-pub(super) fn record(text: &str) {
+fn record(text: &str) {
     if let Err(error) = append(&format!("{}: {text}\n", test_name())) {
         eprintln!("warning: cannot write the summary of the tests: {error}");
     }

@@ -51,7 +51,7 @@ async fn leads(server: Agent<'_>) -> Result<bool, ApiError> {
     let api = server
         .api()
         .timeout(server.cluster.engine().slowness.allowed(ANSWER_WITHIN));
-    let agents = AgentDirectory::of(server.cluster.inner());
+    let agents = AgentDirectory::of(&*server.cluster.inner);
     let reported = api.stale().leader().await?;
     let leader = reported.as_ref().and_then(|address| agents.at(address));
     if leader.is_none_or(|leader| leader.info.name != *server.name()) {

@@ -1,25 +1,25 @@
 //! A cluster for `cargo test`: the same code as `rehearse up`, with one handle for each agent.
 
+#[warn(missing_docs)]
 mod agent;
+#[warn(missing_docs)]
 mod builder;
 mod disclosure;
 mod hints;
+mod internals;
 mod leader;
 mod setup;
 #[cfg(feature = "simulator")]
 mod shared;
 
-use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::Write as _;
-use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::client::{Api, ApiError};
 use rehearse_nomad::companion::Companion;
-use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::{ControlError, EngineInfo, Target as _};
 
@@ -27,10 +27,9 @@ pub use self::agent::Agent;
 pub use self::builder::{ClusterBuilder, StartError};
 pub use self::disclosure::disclose;
 pub use self::hints::with_methods;
+pub use self::internals::{BuilderInternals, Changes, ClusterInternals};
 pub use self::setup::{KEEP_CLUSTER, TestClusterSetup};
-use crate::local::{
-    LifecycleError, LocalCluster, StateRoot, block_on, folder_for_test, store_secrets, tear_down,
-};
+use crate::local::{LifecycleError, LocalCluster, StateRoot, block_on, folder_for_test, tear_down};
 use crate::progress::ProgressReporter;
 
 type Error = Box<dyn std::error::Error + Send + Sync>;
@@ -71,25 +70,6 @@ struct Turn {
     first_index: u64,
 }
 
-/// What a test has done with its cluster.
-#[derive(Default)]
-pub struct Changes {
-    /// Whether it may have got a fault.
-    pub is_disturbed: bool,
-    /// What its logs must not show.
-    pub secrets: RunSecrets,
-    /// The agents that are cut off from others.
-    pub isolated: std::collections::BTreeSet<rehearse_nomad::spec::AgentName>,
-    /// The user's containers that are cut off.
-    cut_off: Vec<String>,
-    /// The address of each load balancer, and what keeps it running, by job and port.
-    pub balancers: BTreeMap<[String; 2], (SocketAddr, Box<dyn Send>)>,
-    /// The file, the namespace and the ID in that file of each deployed job, by its namespace and ID here.
-    pub jobs: BTreeMap<[String; 2], [String; 3]>,
-    /// Whether it has dropped the cluster.
-    pub has_ended: bool,
-}
-
 impl std::fmt::Debug for Cluster {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Cluster")
@@ -117,10 +97,8 @@ impl Drop for Cluster {
     }
 }
 
-#[doc(hidden)]
 impl Cluster {
-    /// Takes over a cluster that was started for this setup.
-    pub fn new(inner: LocalCluster, setup: TestClusterSetup) -> Self {
+    fn new(inner: LocalCluster, setup: TestClusterSetup) -> Self {
         setup.announce(&inner);
         Self {
             inner: Arc::new(inner),
@@ -136,55 +114,9 @@ impl Cluster {
         }
     }
 
-    /// Returns a value that does not keep the cluster. Otherwise, a test that still has a deployment could not give a
-    /// shared cluster back.
-    pub fn handle(&self) -> Self {
-        Self {
-            inner: self.inner.clone(),
-            setup: self.setup.clone(),
-            log_folder: self.log_folder.clone(),
-            turn: None,
-            changes: self.changes.clone(),
-            is_owner: false,
-        }
-    }
-
-    /// Hides these in errors, and in the logs that are saved.
-    pub fn add_secrets(&self, secrets: &RunSecrets) -> std::io::Result<()> {
-        let mut changes = self.changes();
-        changes.secrets.add_all(secrets);
-        store_secrets(&self.inner, secrets)
-    }
-
     fn end_handles(&self) {
         self.changes().has_ended = true;
         self.changes().balancers.clear();
-    }
-
-    /// Like [`Cluster::target`], for callers that record their [`Changes`] themselves.
-    pub fn inner(&self) -> &LocalCluster {
-        &self.inner
-    }
-
-    pub fn setup(&self) -> &TestClusterSetup {
-        &self.setup
-    }
-
-    pub fn changes(&self) -> MutexGuard<'_, Changes> {
-        self.changes.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    /// Undoes [`Cluster::cut_off`].
-    pub async fn heal_containers(&self) -> Result<(), ControlError> {
-        let containers = self.changes().cut_off.clone();
-        for container in &containers {
-            self.inner
-                .heal_guest(container)
-                .await
-                .map_err(failed("heal the container", container))?;
-        }
-        self.changes().cut_off.clear();
-        Ok(())
     }
 
     /// A returned `Err` cannot be seen from here, so the logs are written for every test. The test runner shows these
@@ -235,6 +167,7 @@ fn failed(action: &'static str, object: &str) -> impl FnOnce(Error) -> ControlEr
     }
 }
 
+#[warn(missing_docs)]
 impl Cluster {
     /// Returns a builder with the default settings.
     pub fn builder() -> ClusterBuilder {
@@ -249,12 +182,6 @@ impl Cluster {
     /// Returns the program that the agents run.
     pub fn engine(&self) -> &EngineInfo {
         self.inner.engine()
-    }
-
-    /// Returns the cluster as the target of faults, probes and scenarios. No other test gets a shared cluster after this.
-    pub fn target(&self) -> &LocalCluster {
-        self.changes().is_disturbed = true;
-        &self.inner
     }
 
     /// Returns all agents, servers first.

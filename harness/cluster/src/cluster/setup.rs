@@ -17,7 +17,7 @@ use super::{Cluster, StartError};
 use crate::docker::{AgentRuntime, ConnectError};
 use crate::engine::{DEFAULT_VERSION, EngineKind, parse_binary, parse_version};
 use crate::local::as_written::AgentSetupError;
-use crate::local::{ClusterRequest, JobNetwork, UpError};
+use crate::local::{ClusterRequest, JobNetwork, LocalCluster, UpError};
 use crate::process::{self, RuntimeChoice};
 use crate::progress::{ProgressEvent, ProgressReporter};
 
@@ -198,24 +198,21 @@ fn parse_switch(text: &str) -> Result<bool, &'static str> {
 pub struct TestClusterSetup {
     pub request: ClusterRequest,
     pub environment: Environment,
-    pub(super) listener: Option<ProgressReporter>,
 }
 
 impl TestClusterSetup {
-    /// Returns the user's listener, or one whose lines the test runner shows if the test fails.
+    /// Returns a listener whose lines the test runner shows if the test fails.
     pub fn progress(&self) -> ProgressReporter {
-        self.listener.clone().unwrap_or_else(|| {
-            ProgressReporter::new(|event| match event {
-                ProgressEvent::Engine { label, reason, .. } => {
-                    eprintln!("engine: {label}: {}", escape::line(&reason))
-                }
-                ProgressEvent::Note(note) => {
-                    eprintln!("note: {}", escape::line(&super::with_methods(&note)))
-                }
-                _ => {}
-            })
-            .with_advisories(false)
+        ProgressReporter::new(|event| match event {
+            ProgressEvent::Engine { label, reason, .. } => {
+                eprintln!("engine: {label}: {}", escape::line(&reason))
+            }
+            ProgressEvent::Note(note) => {
+                eprintln!("note: {}", escape::line(&super::with_methods(&note)))
+            }
+            _ => {}
         })
+        .with_advisories(false)
     }
 
     /// Says what runs, unless this process has said the same before.
@@ -229,10 +226,12 @@ impl TestClusterSetup {
         if self.request.runtime == RuntimeChoice::Processes {
             line += ", as processes without containers";
         }
-        match self.listener {
-            Some(_) => super::disclosure::record(&line),
-            None => super::disclose(&line),
-        }
+        super::disclose(&line);
+    }
+
+    /// Takes over a cluster that was started for this setup.
+    pub fn adopt(self, started: LocalCluster) -> Cluster {
+        Cluster::new(started, self)
     }
 
     pub async fn connect(&self) -> Result<Arc<dyn AgentRuntime>, ConnectError> {

@@ -5,6 +5,7 @@ pub mod scenarios;
 use std::os::unix::fs::PermissionsExt as _;
 
 use nomad_harness::Source;
+use rehearse_cluster::cluster::BuilderInternals as _;
 use rehearse_cluster::docker::labels;
 use rehearse_nomad::poll::{PollOutcome, eventually};
 

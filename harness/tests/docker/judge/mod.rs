@@ -8,6 +8,7 @@ use std::path::Path;
 
 use futures::future::join_all;
 use nomad_harness::{Cluster, Source};
+use rehearse_cluster::cluster::{BuilderInternals as _, ClusterInternals as _};
 use rehearse_cluster::engine::EngineRequest;
 use rehearse_cluster::process;
 use rehearse_nomad::spec::Arch;

@@ -1,5 +1,6 @@
 //! What a dry run allows `--yes` to do.
 
+use rehearse_cluster::cluster::ClusterInternals as _;
 use rehearse_nomad::target::Target as _;
 use serde_json::json;
 

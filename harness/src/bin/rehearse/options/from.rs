@@ -54,21 +54,19 @@ impl BootArgs {
                 None => boot_image = Some(value.clone()),
             }
         }
-        Ok(Terraform::with(
-            dir,
-            BootSettings {
-                values: self.values.values()?,
-                as_written: self.as_written,
-                allow_failed_boot: self.allow_failed_boot,
-                boot_image,
-                named_images,
-                real_packages: self.real_packages,
-                allow_host: network.allow_host.clone(),
-                leave_out: self.leave_out.clone(),
-                only_region: self.only_region.clone(),
-                open_ports: self.open_ports,
-                static_join: self.static_join,
-            },
-        ))
+        let settings = BootSettings {
+            values: self.values.values()?,
+            as_written: self.as_written,
+            allow_failed_boot: self.allow_failed_boot,
+            boot_image,
+            named_images,
+            real_packages: self.real_packages,
+            allow_host: network.allow_host.clone(),
+            leave_out: self.leave_out.clone(),
+            only_region: self.only_region.clone(),
+            open_ports: self.open_ports,
+            static_join: self.static_join,
+        };
+        Ok(settings.for_folder(dir))
     }
 }
