@@ -4,7 +4,7 @@ use hcl_edit::Span as _;
 use hcl_edit::structure::{Body, Structure};
 use rehearse_hcl::text;
 
-use crate::report::{FullReport, Report, Verdict};
+use crate::report::{Report, Verdict};
 use crate::scenario::{self, ScriptError};
 use crate::step::{FORMS, disturbs_cluster};
 
@@ -274,7 +274,7 @@ pub struct SettledFailure {
 
 impl SettledFailure {
     /// Returns a run's first one that is like no known bug, or else its first one.
-    pub fn of(report: &FullReport) -> Option<Self> {
+    pub fn of(report: &Report) -> Option<Self> {
         let first = report
             .scheduler
             .violations
@@ -287,7 +287,7 @@ impl SettledFailure {
         })
     }
 
-    pub fn is_in(&self, report: &FullReport) -> bool {
+    pub fn is_in(&self, report: &Report) -> bool {
         report
             .scheduler
             .violations

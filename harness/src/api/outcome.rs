@@ -2,7 +2,7 @@
 
 use rehearse_cluster::cluster::with_methods;
 use rehearse_nomad::finding::{self, RunFindingKind};
-use rehearse_scenario::report::{FullReport, Report};
+use rehearse_scenario::report::Report;
 
 /// The result of a [`Rehearsal`](crate::Rehearsal) that had the expected verdict.
 #[derive(Clone, Debug)]
@@ -53,13 +53,12 @@ pub enum FindingKind {
 }
 
 impl Outcome {
-    pub(super) fn of(runs: Vec<FullReport>) -> Self {
-        let (mut reports, mut findings) = (Vec::new(), Vec::new());
-        for run in runs {
-            for found in &run.findings {
-                findings.push(Finding::of(&run.scenario, found));
+    pub(super) fn of(reports: Vec<Report>) -> Self {
+        let mut findings = Vec::new();
+        for report in &reports {
+            for found in &report.findings {
+                findings.push(Finding::of(&report.scenario, found));
             }
-            reports.push(run.report);
         }
         Self { reports, findings }
     }

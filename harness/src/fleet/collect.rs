@@ -10,7 +10,7 @@ use rehearse_nomad::client::{Api, ApiError, Stream};
 use rehearse_nomad::interrupt::Interrupt;
 use rehearse_nomad::poll;
 use rehearse_nomad::timeline::Timeline;
-use rehearse_scenario::report::{self, FullReport, Verdict};
+use rehearse_scenario::report::{self, Report, Verdict};
 use rehearse_scenario::runner::{PAGE, write_whole};
 
 use super::job::{self, FleetJob, REPORTS};
@@ -257,14 +257,14 @@ impl Collector<'_> {
     }
 
     /// Returns the number of the run that a report is about. Returns `None` if the run already has a report.
-    fn number(&self, report: &FullReport) -> Option<usize> {
+    fn number(&self, report: &Report) -> Option<usize> {
         self.left.iter().copied().find(|&number| {
             let run = &self.spread.runs[number];
             run.seed == report.seed && run.scenario.name == report.scenario
         })
     }
 
-    fn add(&mut self, report: FullReport) {
+    fn add(&mut self, report: Report) {
         let Some(number) = self.number(&report) else {
             return;
         };
@@ -293,7 +293,7 @@ impl Collector<'_> {
             let Ok(json) = self.file(worker, &format!("{remote}/result.json")).await else {
                 continue;
             };
-            let Ok(report) = serde_json::from_slice::<FullReport>(&json) else {
+            let Ok(report) = serde_json::from_slice::<Report>(&json) else {
                 continue;
             };
             if let Some(number) = self.number(&report) {
@@ -318,9 +318,9 @@ impl Collector<'_> {
         &self,
         worker: &AllocStub,
         remote: &str,
-        mut report: FullReport,
+        mut report: Report,
         run: &ScenarioRun,
-    ) -> Result<Option<FullReport>, Failure> {
+    ) -> Result<Option<Report>, Failure> {
         let folder = self
             .folder
             .join(Path::new(remote).file_name().unwrap_or_default());

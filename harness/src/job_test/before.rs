@@ -2,7 +2,7 @@
 //! started those already. Only if that does not decide, they get a cluster of their own.
 
 use rehearse_scenario::job_test::report::JobOutcomes;
-use rehearse_scenario::report::FullReport;
+use rehearse_scenario::report::Report;
 
 use super::RunPurpose;
 use crate::host::Printer;
@@ -30,7 +30,7 @@ pub async fn compare_with_before(
 pub(crate) fn broken_old_versions(
     options: &RunOptions<'_>,
     run: &ScenarioRun,
-    report: &FullReport,
+    report: &Report,
 ) -> Vec<String> {
     let mut broken = Vec::new();
     if options

@@ -9,7 +9,7 @@ use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::poll::{self, PollOutcome};
 use rehearse_nomad::target::Target;
 use rehearse_scenario::job::{JobsAtStart, ScenarioJobs};
-use rehearse_scenario::report::{FullReport, Verdict};
+use rehearse_scenario::report::{Report, Verdict};
 use rehearse_scenario::scenario::Scenario;
 use rehearse_scenario::step::Step;
 use serde_json::json;
@@ -103,7 +103,7 @@ impl RunningJobs {
         mut self,
         part: &RunPurpose,
         scenario: &Scenario,
-        report: &FullReport,
+        report: &Report,
         target: &dyn Target,
     ) -> Option<Self> {
         let has_recovered = report.steps.iter().all(|step| {

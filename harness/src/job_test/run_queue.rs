@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use rehearse_scenario::job::{JobTestMode, ScenarioJobs};
 use rehearse_scenario::job_test::report::JobOutcomes;
-use rehearse_scenario::report::FullReport;
+use rehearse_scenario::report::Report;
 
 use super::{JobsUnderTest, RunPurpose};
 use crate::runs::{ScenarioRun, passed};
@@ -70,7 +70,7 @@ impl RunQueue {
     }
 
     /// Takes note of a result. Returns the numbers of the runs that it has made unnecessary.
-    pub(crate) fn add_result(&mut self, run: &ScenarioRun, report: &FullReport) -> Vec<usize> {
+    pub(crate) fn add_result(&mut self, run: &ScenarioRun, report: &Report) -> Vec<usize> {
         let mut cancelled = Vec::new();
         if run.part == RunPurpose::Alone {
             return cancelled;
@@ -228,7 +228,7 @@ mod tests {
                 [] => &jobs[..],
                 aims => aims,
             };
-            let mut report = FullReport::from(Report::not_started(&scenario, 1, "", None));
+            let mut report = Report::not_started(&scenario, 1, "", None);
             (report.verdict, report.not_run) = (Verdict::Passed, false);
             if run.part == RunPurpose::Start {
                 JOB_START.clone_into(&mut report.scenario);

@@ -7,7 +7,7 @@ use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use rehearse_cluster::local::LocalCluster;
 use rehearse_scenario::mutex::lock;
-use rehearse_scenario::report::FullReport;
+use rehearse_scenario::report::Report;
 use rehearse_scenario::runner::{self, RunRequest};
 use rehearse_scenario::scenario::Scenario;
 use tokio::sync::{mpsc, oneshot};
@@ -25,7 +25,7 @@ pub(crate) async fn run(
     scenario: &Scenario,
     cluster: &LocalCluster,
     mut request: RunRequest,
-) -> Result<FullReport, Failure> {
+) -> Result<Report, Failure> {
     let (sender, mut stragglers) = mpsc::channel(1);
     if let Some(scenario_jobs) = &mut request.scenario_jobs
         && matches!(run.part, RunPurpose::Start | RunPurpose::Rollout(_))
@@ -35,7 +35,7 @@ pub(crate) async fn run(
         scenario_jobs.stragglers = Some(sender);
     }
     let (is_running, ended) = oneshot::channel::<()>();
-    let own = runner::run_with(scenario, cluster, request).inspect(|_| drop(is_running));
+    let own = runner::run(scenario, cluster, request).inspect(|_| drop(is_running));
     let others = async {
         tokio::select! {
             biased;

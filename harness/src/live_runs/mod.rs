@@ -409,7 +409,7 @@ impl<'a> LiveSession<'a> {
         let report = match plan.skipped {
             Some(why) => runner::skip(&run.scenario, Some(target), request, why).await,
             None => {
-                let report = runner::run_with(&plan.scenario, target, request).await;
+                let report = runner::run(&plan.scenario, target, request).await;
                 let cancelled = schedule.add_result(&run, &report);
                 reporter.cancelled().extend(cancelled);
                 report

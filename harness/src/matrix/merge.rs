@@ -5,7 +5,7 @@ use std::path::Path;
 use rehearse_nomad::timeline::TimelineRecorder;
 use rehearse_scenario::compare::ComparisonSide;
 use rehearse_scenario::compare::matrix::{CellReport, MatrixReport};
-use rehearse_scenario::report::{self, FullReport, Report, Verdict};
+use rehearse_scenario::report::{self, Report, Verdict};
 use rehearse_scenario::runner;
 use rehearse_scenario::scenario::Scenario;
 use serde::de::DeserializeOwned;
@@ -48,7 +48,7 @@ pub fn merge(plans: &[CellPlan], reports: &Path) -> Result<MatrixReport, Failure
     Ok(matrix)
 }
 
-fn add_to_comparison(run: &mut FullReport, side: &mut ComparisonSide) {
+fn add_to_comparison(run: &mut Report, side: &mut ComparisonSide) {
     let Some(folder) = &run.evidence else { return };
     match ComparisonSide::read(Path::new(folder)) {
         Ok(stored) => {
@@ -77,7 +77,7 @@ fn read_json<T: DeserializeOwned>(path: &Path) -> Result<T, String> {
 
 impl CellPlan {
     /// Returns its runs, or why there is no report.
-    fn read_runs(&self, folder: &Path) -> Result<Vec<FullReport>, String> {
+    fn read_runs(&self, folder: &Path) -> Result<Vec<Report>, String> {
         let receipt: Receipt = read_json(&folder.join(RECEIPT))?;
         if receipt.scenarios != self.cell.scenarios {
             return Err("its report is that of other scenarios".to_owned());
@@ -86,7 +86,7 @@ impl CellPlan {
             .error
             .as_deref()
             .unwrap_or("the command ended early");
-        let mut runs: Vec<FullReport> = match read_json(&folder.join("results.json")) {
+        let mut runs: Vec<Report> = match read_json(&folder.join("results.json")) {
             Err(_) if !receipt.has_passed => return Ok(self.not_run(error)),
             runs => runs?,
         };
@@ -103,7 +103,7 @@ impl CellPlan {
                 (run.verdict, run.reason) = (Verdict::Inconclusive, Some(why));
             }
         }
-        let verdict = Verdict::combine(runs.iter().filter_map(FullReport::counts_as));
+        let verdict = Verdict::combine(runs.iter().filter_map(Report::counts_as));
         if !receipt.has_passed && verdict == Verdict::Passed {
             runs.extend(self.not_run(error).into_iter().take(1));
         }
@@ -114,7 +114,7 @@ impl CellPlan {
     }
 
     /// Returns why a run does not count for this cell.
-    fn why_other_agents(&self, run: &FullReport) -> Option<String> {
+    fn why_other_agents(&self, run: &Report) -> Option<String> {
         let cell = &self.cell;
         let is_as_asked = run.engine.simulated == (cell.engine == "simulator")
             && run.agents.iter().all(|agent| agent.arch == cell.arch)
@@ -131,12 +131,11 @@ impl CellPlan {
         })
     }
 
-    fn not_run(&self, why: &str) -> Vec<FullReport> {
+    fn not_run(&self, why: &str) -> Vec<Report> {
         let now = TimelineRecorder::new(None).started_at();
         let scenarios = self.cell.scenarios.iter();
         scenarios
             .map(|name| Report::not_started(&Scenario::new(name, ""), 0, &now, Some(why)))
-            .map(FullReport::from)
             .collect()
     }
 }

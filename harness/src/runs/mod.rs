@@ -24,7 +24,7 @@ use rehearse_nomad::finding::FileLocation;
 use rehearse_nomad::target::{AgentInfo, Target};
 use rehearse_scenario::fault::AnyFault;
 use rehearse_scenario::job::JobTestMode;
-use rehearse_scenario::report::{FullReport, Verdict};
+use rehearse_scenario::report::{Report, Verdict};
 use rehearse_scenario::runner::ReportFolder;
 use rehearse_scenario::scenario::{self, Scenario, ScenarioSource};
 
@@ -89,7 +89,7 @@ impl ScenarioRun {
     }
 
     /// Returns where the step at which the run has ended is written, if that is in a file of the user.
-    fn location_of_failed_step(&self, report: &FullReport) -> Option<FileLocation> {
+    fn location_of_failed_step(&self, report: &Report) -> Option<FileLocation> {
         let failed = report.failed_step()?;
         let index = if report.jobs().is_empty() {
             failed.number.checked_sub(1)?
@@ -269,7 +269,7 @@ pub fn random_seed() -> u64 {
 }
 
 /// Returns whether there is no reason to keep the cluster of a run.
-pub(crate) fn passed(report: &FullReport) -> bool {
+pub(crate) fn passed(report: &Report) -> bool {
     matches!(report.verdict, Verdict::Passed | Verdict::Skipped) || report.lacks_only_proof
 }
 
@@ -316,7 +316,7 @@ mod tests {
         let scenario = scenario::read("a", text, None, &BTreeMap::new()).unwrap();
         let run = ScenarioRun::alone(scenario, file.display().to_string(), 1);
         let line = |number: usize, index: usize, jobs: &[String]| {
-            let mut report = FullReport::from(Report::not_started(&run.scenario, 1, "", None));
+            let mut report = Report::not_started(&run.scenario, 1, "", None);
             let listed = rehearse_nomad::finding::RunFindingKind::Jobs.listing(jobs);
             report.findings.push(listed);
             report.steps.push(report::StepReport {

@@ -18,7 +18,7 @@ use rehearse_scenario::compare::LastResults;
 use rehearse_scenario::job::JobTestMode;
 use rehearse_scenario::job_test::report::{JobOutcomes, JobTestTable};
 use rehearse_scenario::mutex::lock;
-use rehearse_scenario::report::{self, FullReport, Report, Verdict};
+use rehearse_scenario::report::{self, Report, Verdict};
 use rehearse_scenario::runner::{self, PAGE};
 
 use super::ScenarioRun;
@@ -32,7 +32,7 @@ type Text = fn(&Reporter, &Results<'_>) -> String;
 /// What the files show.
 pub struct Results<'r> {
     verdict: Verdict,
-    reports: &'r [FullReport],
+    reports: &'r [Report],
     jobs: Option<JobTestTable<'r>>,
 }
 
@@ -70,7 +70,7 @@ pub struct Reporter {
     /// When the command started, as RFC 3339.
     started_at: String,
     /// The reports so far, by the number of the run.
-    reports: Mutex<BTreeMap<usize, FullReport>>,
+    reports: Mutex<BTreeMap<usize, Report>>,
     /// The numbers of the planned runs that are not needed after all.
     cancelled: Mutex<BTreeSet<usize>>,
     /// The numbers of the runs that have been announced or skipped.
@@ -83,7 +83,7 @@ pub struct Reporter {
 /// The results of all runs.
 pub struct RunsSummary {
     /// One for every planned run.
-    pub reports: Vec<FullReport>,
+    pub reports: Vec<Report>,
     /// The summary page, or why the files could not be written.
     pub page: Result<PathBuf, runner::ReportFolderError>,
     /// The result of the command.
@@ -160,7 +160,7 @@ impl Reporter {
     }
 
     /// Adds the report of a run.
-    pub fn add(&self, number: usize, mut report: FullReport) {
+    pub fn add(&self, number: usize, mut report: Report) {
         if let Some(run) = lock(&self.planned).get(number) {
             report.failed_step_location = run.location_of_failed_step(&report);
         }
@@ -219,7 +219,7 @@ impl Reporter {
     }
 
     /// Returns the report of the first run that has ended.
-    pub fn first(&self) -> Option<FullReport> {
+    pub fn first(&self) -> Option<Report> {
         lock(&self.reports).values().next().cloned()
     }
 
@@ -249,7 +249,7 @@ impl Reporter {
 
     /// Returns a report for every planned run, and what they mean for the jobs.
     /// `failure` is the reason for those that did not run.
-    fn results(&self, failure: Option<&str>) -> (Vec<FullReport>, JobOutcomes) {
+    fn results(&self, failure: Option<&str>) -> (Vec<Report>, JobOutcomes) {
         let mut jobs = self.outcomes().clone();
         let finished = lock(&self.reports);
         let mut reports = Vec::new();
@@ -258,12 +258,8 @@ impl Reporter {
                 Some(report) => report.clone(),
                 None if self.cancelled().contains(&number) => continue,
                 None => {
-                    let mut report = FullReport::from(Report::not_started(
-                        &run.scenario,
-                        run.seed,
-                        &self.started_at,
-                        failure,
-                    ));
+                    let mut report =
+                        Report::not_started(&run.scenario, run.seed, &self.started_at, failure);
                     if !run.part.aims().is_empty() {
                         report
                             .findings
@@ -336,7 +332,7 @@ impl Reporter {
     fn write(
         &self,
         verdict: Verdict,
-        reports: &[FullReport],
+        reports: &[Report],
         jobs: &JobOutcomes,
     ) -> Result<(), runner::ReportFolderError> {
         let results = Results {
@@ -371,7 +367,7 @@ impl Reporter {
     }
 
     /// Returns the link from the summary page to the page of a run, if that is below the same folder.
-    fn page_of(&self, report: &FullReport) -> Option<String> {
+    fn page_of(&self, report: &Report) -> Option<String> {
         let folder = Path::new(report.evidence.as_ref()?);
         let inside = folder.strip_prefix(&self.folder).ok()?;
         (!inside.as_os_str().is_empty()).then(|| inside.join(PAGE).display().to_string())

@@ -113,7 +113,7 @@ async fn run(check: Check) {
     assert_eq!(last.verdict.word(), verdict, "{log}");
     assert!(last.seen.contains(reason), "{log}");
 
-    let notes = reports[0].notes.join("\n");
+    let notes = reports[0].notes().join("\n");
     if let Some(text) = check.comment("note: ") {
         assert!(notes.contains(text), "{notes}");
     }

@@ -117,12 +117,13 @@ async fn a_job_is_not_tested_if_no_template_of_nomad_itself_can_read_consul() {
     assert!(
         report
             .reason
+            .as_ref()
             .unwrap()
             .starts_with("job `reader`: not tested"),
         "{printed}"
     );
     assert!(
-        report.notes.contains(&"passed: whoami".to_owned()),
+        report.notes().contains(&"passed: whoami".to_owned()),
         "{printed}"
     );
 }

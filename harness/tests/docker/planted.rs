@@ -365,14 +365,11 @@ async fn verdict(
         builder = builder.all_faults();
     }
     let cluster = builder.start().await.unwrap();
-    let options = runner::Options::with_seed(1);
-    let mut request = runner::RunRequest::from(options);
+    let mut request = runner::RunRequest::with_seed(1);
     request.test.load = Some(runner::HostProblems::calm());
-    let report = runner::run_with(scenario, cluster.target(), request)
-        .await
-        .report;
+    let report = runner::run(scenario, cluster.target(), request).await;
     cluster.tear_down().await.unwrap();
-    let summary = rehearse_scenario::report::terminal_summary(&[report.clone().into()], false);
+    let summary = rehearse_scenario::report::terminal_summary(std::slice::from_ref(&report), false);
     (report.verdict, summary)
 }
 

@@ -4,6 +4,7 @@
 use std::path::Path;
 use std::process::Command;
 
+use rehearse_nomad::finding::RunFindingKind;
 use rehearse_nomad::timeline::Timeline;
 use rehearse_scenario::compare::{self, ComparisonSide, Tolerances};
 use rehearse_scenario::report::{self, Report};
@@ -47,7 +48,10 @@ fn a_report() -> Report {
     ));
     report.verdict = report::Verdict::Failed;
     report.reason = Some(HOSTILE.to_owned());
-    report.notes = vec![HOSTILE.to_owned()];
+    report.findings = vec![
+        RunFindingKind::Cause.with(HOSTILE),
+        RunFindingKind::Note.with(HOSTILE),
+    ];
     report
 }
 
@@ -123,7 +127,7 @@ fn assert_harmless_markup(what: &str, text: &str) {
 
 fn reports_escape_hostile_text() {
     let (report, timeline) = (a_report(), timeline());
-    let reports: [report::FullReport; 2] = [report.clone().into(), report.into()];
+    let reports = [report.clone(), report];
     assert_harmless_lines("summary", &report::terminal_summary(&reports, false));
     for event in &timeline.events {
         let line = report::live_line(&reports[0].engine, &[], event);

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use serde::{Deserialize, Serialize};
 
 use crate::files::{ReportFolderError, write_whole};
-use crate::report::{self, FullReport};
+use crate::report::{self, Report};
 
 pub(super) const FILE: &str = "last-results.json";
 
@@ -38,7 +38,7 @@ impl LastResults {
     pub fn record_runs<'s>(
         folder: &Path,
         planned: impl IntoIterator<Item = &'s str>,
-        reports: &[FullReport],
+        reports: &[Report],
     ) -> Result<(), ReportFolderError> {
         let mut scenarios = BTreeMap::from_iter(
             planned

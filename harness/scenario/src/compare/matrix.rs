@@ -11,13 +11,13 @@ use super::{ComparisonOutcome, ComparisonSide, Gate, Tolerances};
 use crate::files::PAGE;
 use crate::report::html::{escaped_with_code, page, tables};
 use crate::report::text::details_of_cause;
-use crate::report::{FullReport, Verdict, markdown};
+use crate::report::{Report, Verdict, markdown};
 
 #[derive(Serialize)]
 pub struct CellReport {
     /// It is also the name of its folder.
     pub name: String,
-    pub runs: Vec<FullReport>,
+    pub runs: Vec<Report>,
 }
 
 #[derive(Serialize)]
@@ -28,11 +28,11 @@ pub struct MatrixReport {
 }
 
 /// A line of the table: its title, and the run of each cell.
-type Row<'r> = (String, Vec<Option<&'r FullReport>>);
+type Row<'r> = (String, Vec<Option<&'r Report>>);
 
 impl CellReport {
     fn verdict(&self) -> Verdict {
-        Verdict::combine(self.runs.iter().filter_map(FullReport::counts_as))
+        Verdict::combine(self.runs.iter().filter_map(Report::counts_as))
     }
 
     /// Returns whether its agents were real, and whether they were emulated.
@@ -54,8 +54,8 @@ impl CellReport {
     }
 }
 
-fn result(run: Option<&FullReport>) -> &'static str {
-    run.map_or("-", FullReport::word)
+fn result(run: Option<&Report>) -> &'static str {
+    run.map_or("-", Report::word)
 }
 
 impl MatrixReport {
@@ -70,7 +70,7 @@ impl MatrixReport {
     }
 
     /// Returns the runs of all cells. The label of each engine begins with its cell.
-    pub fn all_runs(&self) -> Vec<FullReport> {
+    pub fn all_runs(&self) -> Vec<Report> {
         let mut runs = Vec::new();
         for cell in &self.cells {
             for run in &cell.runs {
@@ -154,7 +154,7 @@ impl MatrixReport {
     }
 
     /// Returns a sentence about each run that counts against its cell. Those that did not start share one.
-    fn problems(&self) -> Vec<(String, &FullReport)> {
+    fn problems(&self) -> Vec<(String, &Report)> {
         let mut problems = Vec::new();
         for cell in &self.cells {
             for run in &cell.runs {

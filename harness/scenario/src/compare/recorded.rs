@@ -15,13 +15,7 @@ fn sides(prefix: &str) -> Vec<ComparisonSide> {
     for line in include_str!("recorded.jsonl").lines() {
         let (name, report, timeline): (String, _, _) = serde_json::from_str(line).unwrap();
         if name.starts_with(prefix) {
-            let run = Run {
-                inventory: None,
-                scheduler: Default::default(),
-                report,
-                timeline,
-                findings: Vec::new(),
-            };
+            let run = Run { report, timeline };
             sides
                 .entry(name)
                 .or_default()

@@ -193,7 +193,12 @@ impl ComparisonOutcome {
     }
 
     fn compare_scenario(&mut self, name: &str, runs: &[&[Run]], tolerances: &Tolerances) {
-        if runs.iter().copied().flatten().all(Run::is_left_out) {
+        if runs
+            .iter()
+            .copied()
+            .flatten()
+            .all(|run| run.report.is_left_out())
+        {
             let row = Row::new(Kind::LeftOut, Area::Verdict, name);
             self.rows.push(row.because("it is left out on all sides"));
             return;

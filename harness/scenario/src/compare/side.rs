@@ -3,8 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use rehearse_nomad::finding::{RunFinding, RunFindingKind};
-use rehearse_nomad::inventory::{FILE, InventoryDetails, InventoryError, StoredInventory};
+use rehearse_nomad::inventory::{FILE, InventoryError, StoredInventory};
 use rehearse_nomad::measure::quantile;
 use rehearse_nomad::timeline::{Timeline, TimelineEventKind};
 use serde::de::DeserializeOwned;
@@ -12,8 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use super::last_results::{self, LastResults};
 use crate::inventory::WITHOUT_RUN;
-use crate::report::scheduler::SchedulerReport;
-use crate::report::{FullReport, Report, SCHEMA, Verdict};
+use crate::report::{Report, SCHEMA, Verdict};
 use crate::scenario::Scenario;
 
 /// The runs on one side of a comparison.
@@ -29,9 +27,6 @@ pub struct ComparisonSide {
 #[derive(Clone, Debug)]
 pub struct Run {
     pub report: Report,
-    pub(super) findings: Vec<RunFinding>,
-    pub(super) inventory: Option<InventoryDetails>,
-    pub(super) scheduler: SchedulerReport,
     /// Its timeline; `None` if there is no such file.
     pub timeline: Option<Timeline>,
 }
@@ -215,7 +210,7 @@ fn read_file(path: &Path) -> Result<Vec<Run>, SideError> {
         return Ok(vec![Run::of_inventory(stored)]);
     }
 
-    let reports: Vec<FullReport> = if is_many {
+    let reports: Vec<Report> = if is_many {
         parse_json(path, text)?
     } else {
         vec![parse_json(path, text)?]
@@ -232,21 +227,10 @@ fn read_file(path: &Path) -> Result<Vec<Run>, SideError> {
     } else {
         None
     };
-    let runs = reports.into_iter().map(
-        |FullReport {
-             report,
-             findings,
-             inventory,
-             scheduler,
-             ..
-         }| Run {
-            report,
-            findings,
-            inventory,
-            scheduler,
-            timeline: timeline.clone(),
-        },
-    );
+    let runs = reports.into_iter().map(|report| Run {
+        report,
+        timeline: timeline.clone(),
+    });
     Ok(runs.collect())
 }
 
@@ -271,9 +255,6 @@ impl Run {
     fn without_result(scenario: &str) -> Self {
         Self {
             report: Report::not_started(&Scenario::new(scenario, ""), 0, "", None),
-            findings: Vec::new(),
-            inventory: None,
-            scheduler: SchedulerReport::default(),
             timeline: None,
         }
     }
@@ -288,24 +269,18 @@ impl Run {
             agents: stored.agents,
             configuration: Some(stored.configuration),
             not_run: false,
+            findings: stored.findings,
+            inventory: stored.details,
             ..empty.report
         };
         Self {
             report,
-            findings: stored.findings,
-            inventory: stored.details,
-            ..empty
+            timeline: None,
         }
     }
 
-    /// See [`FullReport::is_left_out`].
-    pub(super) fn is_left_out(&self) -> bool {
-        let mut findings = self.findings.iter();
-        findings.any(|finding| finding.kind == RunFindingKind::LeftOut)
-    }
-
     pub(super) fn is_scheduler_soak(&self) -> bool {
-        !self.scheduler.reached.is_empty()
+        !self.report.scheduler.reached.is_empty()
     }
 
     /// Returns whether the machine was too busy. Only a timeline shows that.
@@ -328,10 +303,10 @@ pub(super) fn is_live(report: &Report) -> bool {
 
 /// Returns the worst verdict of several runs. One that was left out counts only if all were.
 pub(super) fn combined_verdict(runs: &[Run]) -> Verdict {
-    let are_all_left_out = runs.iter().all(Run::is_left_out);
+    let are_all_left_out = runs.iter().all(|run| run.report.is_left_out());
     let counted = runs
         .iter()
-        .filter(|run| are_all_left_out || !run.is_left_out());
+        .filter(|run| are_all_left_out || !run.report.is_left_out());
     Verdict::combine(counted.map(|run| run.report.verdict))
 }
 

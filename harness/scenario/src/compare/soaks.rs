@@ -45,7 +45,8 @@ enum Sighting {
 fn soaks(side: &ComparisonSide) -> impl Iterator<Item = &Run> + Clone {
     side.runs.values().flatten().filter(|run| {
         run.is_scheduler_soak()
-            && (is_conclusive(Some(run.report.verdict)) || !run.scheduler.violations.is_empty())
+            && (is_conclusive(Some(run.report.verdict))
+                || !run.report.scheduler.violations.is_empty())
     })
 }
 
@@ -55,7 +56,7 @@ pub(super) fn broken_rules(sides: &[ComparisonSide]) -> Option<Vec<BrokenRule>> 
     let mut found = BTreeMap::<_, (BTreeSet<SchedulerRule>, Vec<BTreeSet<u64>>)>::new();
     for (number, side) in sides.iter().enumerate() {
         for run in soaks(side) {
-            let violations = run.scheduler.violations.iter();
+            let violations = run.report.scheduler.violations.iter();
             let mut failures = Vec::from_iter(
                 violations.map(|found| (Some(found.rule), found.known_bug.as_deref())),
             );
@@ -85,7 +86,7 @@ pub(super) fn broken_rules(sides: &[ComparisonSide]) -> Option<Vec<BrokenRule>> 
             .map(|(side, seeds)| Sighting::of(side, seeds, bug));
         let is_compared = runs
             .clone()
-            .flat_map(|run| &run.scheduler.violations)
+            .flat_map(|run| &run.report.scheduler.violations)
             .all(|found| !found.not_compared || !rules.contains(&found.rule));
         all.push(BrokenRule {
             is_compared,

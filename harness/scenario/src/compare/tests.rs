@@ -8,7 +8,7 @@ use rehearse_nomad::timeline::{Timeline, TimelineEventKind, TimelineRecorder};
 use serde_json::json;
 
 use super::*;
-use crate::report::{FullReport, Report, Verdict};
+use crate::report::{Report, Verdict};
 
 /// Returns a run's report, as it is read from a file.
 pub(super) fn report(scenario: &str, leaderless_ms: f64) -> Report {
@@ -293,7 +293,7 @@ fn only_verdicts_that_prove_something_agree() {
             .iter_mut()
             .flat_map(|side| side.runs.values_mut().flatten())
         {
-            run.inventory = Some(rehearse_nomad::inventory::InventoryDetails::default());
+            run.report.inventory = Some(rehearse_nomad::inventory::InventoryDetails::default());
         }
         compare(&sides, &Tolerances::default())
     };
@@ -569,15 +569,15 @@ fn each_scenario_must_have_passed_on_both_sides() {
         Verdict::Skipped,
         Verdict::Inconclusive,
     ]
-    .map(|verdict| FullReport::from(with_verdict("b", verdict)));
-    let slow = FullReport::from(report("b", 9000.0));
+    .map(|verdict| with_verdict("b", verdict));
+    let slow = report("b", 9000.0);
     let mut not_started = skipped.clone();
     not_started.not_run = true;
     let mut left_out = skipped.clone();
     left_out.findings.push(RunFindingKind::LeftOut.with("b"));
 
     // The runs of `b` on each side, and the exit codes with the gates `verdicts` and `all`.
-    let cases: [(&[&FullReport], &[&FullReport], [u8; 2]); 14] = [
+    let cases: [(&[&Report], &[&Report], [u8; 2]); 14] = [
         (&[&passed], &[&passed], [0, 0]),
         (&[&passed], &[&slow], [0, 40]),
         (&[&passed], &[&failed], [40, 40]),
@@ -595,7 +595,7 @@ fn each_scenario_must_have_passed_on_both_sides() {
     ];
     for (one, other, expected) in cases {
         let mut sides = [one, other].map(|runs| {
-            let first = FullReport::from(report("a", 2000.0));
+            let first = report("a", 2000.0);
             side(&[&[&first], runs].concat())
         });
         for _ in 0..2 {
@@ -619,7 +619,7 @@ fn run_command(folder: &Path, scenario: &str, verdicts: &[Option<Verdict>]) {
             crate::files::write_whole(&own.join("result.json"), &crate::report::to_json(&run))
                 .unwrap();
         }
-        reports.push(FullReport::from(run));
+        reports.push(run);
     }
     LastResults::record_runs(folder, [scenario], &reports).unwrap();
 }

@@ -17,7 +17,7 @@ use rehearse_nomad::readable::ClusterOutline;
 use serde_json::Value;
 
 pub use self::summary::InventorySummary;
-use crate::report::{AgentReport, Configuration, FullReport};
+use crate::report::{AgentReport, Configuration, Report};
 
 /// An inventory is stored as a report without steps. This is its scenario: no real one can have that name.
 pub(crate) const WITHOUT_RUN: &str = "(inventory)";
@@ -35,7 +35,7 @@ pub struct Inventory {
 
 impl Inventory {
     /// Puts it into a report. That then also lists the agents which a run leaves alone.
-    pub(crate) fn add_to(self, report: &mut FullReport) {
+    pub(crate) fn add_to(self, report: &mut Report) {
         let agents = self.outline.agents.into_iter().map(|agent| AgentReport {
             name: agent.name,
             role: agent.role,

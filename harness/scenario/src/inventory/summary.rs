@@ -12,7 +12,7 @@ use serde::Serialize;
 
 use crate::lists::first_few;
 use crate::plural::counted;
-use crate::report::{FullReport, Verdict};
+use crate::report::{Report, Verdict};
 
 /// How many entries of a list the text shows.
 const SHOWN_MAX: usize = 10;
@@ -45,7 +45,7 @@ struct Gap {
 }
 
 impl InventorySummary {
-    pub(crate) fn of(report: &FullReport, file: &Path) -> Self {
+    pub(crate) fn of(report: &Report, file: &Path) -> Self {
         let details = report.inventory.as_ref();
         let down = details.iter().flat_map(|details| &details.down);
         let nodes = details.map(|details| details.nodes.clone());
@@ -114,7 +114,7 @@ impl Gap {
     }
 }
 
-fn gaps(report: &FullReport) -> Vec<Gap> {
+fn gaps(report: &Report) -> Vec<Gap> {
     let mut names = BTreeMap::new();
     for finding in report.all(RunFindingKind::Machine) {
         if let [

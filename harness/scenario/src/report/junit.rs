@@ -7,7 +7,7 @@ use rehearse_nomad::escape::xml as escape;
 use rehearse_nomad::finding::to_notes;
 
 use super::text::MINOR;
-use super::{FullReport, Verdict};
+use super::{Report, Verdict};
 
 /// A test case. Its texts are not escaped yet.
 pub(crate) struct JunitCase<'r> {
@@ -21,9 +21,9 @@ pub(crate) struct JunitCase<'r> {
 }
 
 /// Returns a test suite with a test case for each report.
-pub fn junit_suite(reports: &[FullReport]) -> String {
+pub fn junit_suite(reports: &[Report]) -> String {
     let mut cases = Vec::new();
-    let is_app = reports.iter().any(FullReport::starts_jobs);
+    let is_app = reports.iter().any(Report::starts_jobs);
     let mut seen: BTreeMap<(&str, String), usize> = BTreeMap::new();
     let mut turns: BTreeMap<&str, usize> = BTreeMap::new();
     for report in reports {
@@ -53,7 +53,7 @@ pub fn junit_suite(reports: &[FullReport]) -> String {
 
 /// Returns the test case of a report. `number` is added to the name if it is not 1, because some build
 /// servers show only the first of several test cases with the same name.
-fn case<'r>(report: &'r FullReport, name: &str, number: usize) -> JunitCase<'r> {
+fn case<'r>(report: &'r Report, name: &str, number: usize) -> JunitCase<'r> {
     let findings = report.findings.iter();
     JunitCase {
         class: &report.engine_label,

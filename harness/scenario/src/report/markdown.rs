@@ -3,10 +3,10 @@
 use rehearse_nomad::escape::markdown as plain;
 
 use super::text::{failed_step, format_limits, format_number};
-use super::{FullReport, Verdict, outages};
+use super::{Report, Verdict, outages};
 
 /// Returns a table of the runs, and a table with the measurements of each. The table of `job test` comes first.
-pub fn markdown_summary(reports: &[FullReport], job_table: Option<&str>) -> String {
+pub fn markdown_summary(reports: &[Report], job_table: Option<&str>) -> String {
     let mut text = String::new();
     if reports.iter().any(|report| report.engine.simulated) {
         text.push_str(
@@ -46,7 +46,7 @@ pub fn markdown_summary(reports: &[FullReport], job_table: Option<&str>) -> Stri
     text
 }
 
-fn details(report: &FullReport) -> String {
+fn details(report: &Report) -> String {
     let mut text = format!("\n### {}\n\n", plain(&report.title()));
     if report.verdict != Verdict::Passed {
         let reason = report.reason.as_deref().unwrap_or_default();
@@ -99,7 +99,7 @@ pub(crate) fn table_row(cells: &[impl AsRef<str>]) -> String {
     format!("| {} |\n", cells.join(" | "))
 }
 
-fn mark(report: &FullReport) -> &'static str {
+fn mark(report: &Report) -> &'static str {
     match report.verdict {
         _ if report.is_left_out() => "⏭️",
         Verdict::Passed => "✅",

@@ -1,17 +1,14 @@
 //! Reports: the result of a run as plain data, and functions that convert it to several formats without any
 //! input or output.
-//!
-//! `FullReport` holds a run's findings beside the released [`Report`], whose `notes` are written from them. Only
-//! `notes.rs` reads notes, for reports that have no findings.
 
 pub(crate) mod allocations;
 pub(crate) mod assumptions;
-mod full;
+mod findings;
 pub(crate) mod html;
 mod json;
 pub(crate) mod junit;
 pub(crate) mod markdown;
-pub(crate) mod notes;
+mod notes;
 mod outages;
 pub(crate) mod scheduler;
 #[cfg(test)]
@@ -20,18 +17,23 @@ pub(crate) mod text;
 mod verdict;
 pub mod windows;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use rehearse_nomad::client::types::Evaluation;
+use rehearse_nomad::finding::{FileLocation, RunFinding, RunFindingKind};
+use rehearse_nomad::inventory::InventoryDetails;
 use rehearse_nomad::measure::Measure;
 use rehearse_nomad::spec::Role;
 use rehearse_nomad::spent::TimeSpent;
 use rehearse_nomad::target::EngineInfo;
 use serde::{Deserialize, Serialize};
 
+use self::scheduler::SchedulerReport;
+use crate::job::observed::ObservedJob;
 use crate::scenario::{RealIncident, Scenario};
 
-pub use full::{FullReport, distinct};
+pub use findings::distinct;
 pub use html::{JobTableHtml, index_page, run_page};
 pub use json::to_json;
 pub use junit::junit_suite;
@@ -48,7 +50,7 @@ pub use verdict::Verdict;
 pub const SCHEMA: u32 = 1;
 
 /// Returns how many runs had each result, e.g. `7 passed, 1 failed, 2 not run`.
-fn verdict_counts<'r>(reports: impl Iterator<Item = &'r FullReport> + Clone) -> String {
+fn verdict_counts<'r>(reports: impl Iterator<Item = &'r Report> + Clone) -> String {
     let mut counts = Vec::new();
     for word in [
         "passed",
@@ -85,6 +87,8 @@ pub struct StepReport {
 
 /// The result of a run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+// `json.rs` wraps the derived code.
+#[serde(remote = "Self")]
 #[must_use = "look at its verdict or its measurements; `Rehearsal::verify` needs neither"]
 pub struct Report {
     /// See [`SCHEMA`].
@@ -106,8 +110,7 @@ pub struct Report {
     /// Its agents, servers first.
     #[serde(default)]
     pub agents: Vec<AgentReport>,
-    /// The configuration that its agents reported at the start of the run; `None` if no step was run, and in
-    /// reports of older versions.
+    /// The configuration that its agents reported at the start of the run; `None` if it was not read.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub configuration: Option<Configuration>,
     /// The program that its agents run.
@@ -132,8 +135,6 @@ pub struct Report {
     pub steps_left_out: usize,
     /// The measurements.
     pub measures: Vec<Measure>,
-    /// What else was found, as sentences. `result.json` also has it as data, in `findings`.
-    pub notes: Vec<String>,
     /// Whether the cluster is as healthy as before, so that another scenario can use it.
     pub cluster_fit: bool,
     /// The folder with the run's files.
@@ -145,6 +146,25 @@ pub struct Report {
     /// Whether the run was requested, but did not start.
     #[serde(skip_serializing_if = "std::ops::Not::not", default)]
     pub not_run: bool,
+    /// What the run has found. [`Report::notes`] has the same as sentences.
+    #[serde(skip_deserializing)]
+    pub findings: Vec<RunFinding>,
+    /// What was seen of each of the user's jobs, by its ID.
+    #[serde(skip)]
+    pub observed: BTreeMap<String, ObservedJob>,
+    /// Where [`Self::failed_step`] is written, if the scenario is a file of the user.
+    #[serde(skip)]
+    pub failed_step_location: Option<FileLocation>,
+    /// Whether it would have passed, but for a stand-in or an assumption. Its jobs go on to their next runs.
+    #[serde(skip)]
+    pub lacks_only_proof: bool,
+    #[serde(skip_serializing_if = "SchedulerReport::is_empty", default)]
+    pub(crate) scheduler: SchedulerReport,
+    #[serde(skip_serializing_if = "Option::is_none", default)]
+    pub(crate) inventory: Option<InventoryDetails>,
+    /// Only after a failure. They have a file of their own.
+    #[serde(skip)]
+    pub(crate) evaluations: Vec<Evaluation>,
 }
 
 #[expect(
@@ -205,30 +225,48 @@ impl Report {
             ),
         };
         Self {
+            verdict,
+            findings: vec![RunFindingKind::Cause.with(&reason)],
+            reason: Some(reason),
+            engine_label: "not run".to_owned(),
+            not_run: true,
+            ..Self::new(scenario, seed, asked_at)
+        }
+    }
+
+    /// Returns the report of a run that has no cluster and no result yet.
+    pub(crate) fn new(scenario: &Scenario, seed: u64, started_at: &str) -> Self {
+        Self {
             schema: SCHEMA,
             scenario: scenario.name.clone(),
             description: scenario.description.clone(),
-            verdict,
-            reason: Some(reason),
+            verdict: Verdict::Inconclusive,
+            reason: None,
             cluster: String::new(),
             agents: Vec::new(),
             configuration: None,
             engine: EngineInfo::default(),
-            engine_label: "not run".to_owned(),
+            engine_label: "no cluster".to_owned(),
             seed,
-            started_at: asked_at.to_owned(),
+            started_at: started_at.to_owned(),
             took_ms: 0.0,
             spent: None,
             steps_total: scenario.steps.len(),
             steps: Vec::new(),
             steps_left_out: 0,
             measures: Vec::new(),
-            notes: Vec::new(),
             cluster_fit: true,
             evidence: None,
             again: None,
             incidents: scenario.incidents.clone(),
-            not_run: true,
+            not_run: false,
+            findings: Vec::new(),
+            observed: BTreeMap::new(),
+            failed_step_location: None,
+            lacks_only_proof: false,
+            scheduler: SchedulerReport::default(),
+            inventory: None,
+            evaluations: Vec::new(),
         }
     }
 

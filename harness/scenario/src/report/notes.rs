@@ -1,5 +1,4 @@
-//! Reads the `notes` of a report that has no `findings`, because an earlier version or a user has made it. Nothing else
-//! may read a note.
+//! Reads the `notes` of a stored report that has no `findings`. Nothing else may read a note.
 
 use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject};
 
@@ -17,14 +16,14 @@ const WITH_PREFIX: [RunFindingKind; 9] = [
     RunFindingKind::Output,
 ];
 
-pub(super) fn findings_of(report: &Report) -> Vec<RunFinding> {
+pub(super) fn findings_of(report: &Report, notes: &[String]) -> Vec<RunFinding> {
     let mut findings = Vec::from_iter(
         report
             .reason
             .iter()
             .map(|why| RunFindingKind::Cause.with(why)),
     );
-    for note in &report.notes {
+    for note in notes {
         match note.strip_prefix(RunFindingKind::Original.prefix()) {
             Some(list) => findings.extend(list.split("; ").map(|entry| RunFinding {
                 subjects: setting_and_agents(entry, report).unwrap_or_default(),
@@ -36,7 +35,7 @@ pub(super) fn findings_of(report: &Report) -> Vec<RunFinding> {
     findings
 }
 
-pub(crate) fn read(note: &str) -> Vec<RunFinding> {
+fn read(note: &str) -> Vec<RunFinding> {
     let (kind, text) = WITH_PREFIX
         .into_iter()
         .find_map(|kind| Some((kind, note.strip_prefix(kind.prefix())?)))

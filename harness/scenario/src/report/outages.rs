@@ -3,7 +3,7 @@
 use rehearse_nomad::escape::{html as escaped, markdown as plain};
 
 use super::html::escaped_with_code;
-use super::{FullReport, Verdict};
+use super::{Report, Verdict};
 
 const QUESTION: &str = "Would your cluster have survived?";
 
@@ -31,7 +31,7 @@ impl IncidentResult<'_> {
 }
 
 /// Returns an answer for each incident. The worst run of a scenario counts.
-fn answers<'a>(reports: &[&'a FullReport]) -> Vec<IncidentResult<'a>> {
+fn answers<'a>(reports: &[&'a Report]) -> Vec<IncidentResult<'a>> {
     let mut found: Vec<IncidentResult<'a>> = Vec::new();
     for report in reports {
         for incident in &report.incidents {
@@ -56,7 +56,7 @@ fn answers<'a>(reports: &[&'a FullReport]) -> Vec<IncidentResult<'a>> {
 }
 
 /// Returns a warning if the agents were simulated.
-fn simulation_warning(reports: &[&FullReport]) -> Option<&'static str> {
+fn simulation_warning(reports: &[&Report]) -> Option<&'static str> {
     let simulated = reports.iter().any(|report| report.engine.simulated);
     simulated.then_some(
         "SIMULATED agents answered. Only a run on your own Nomad version proves anything about it.",
@@ -64,7 +64,7 @@ fn simulation_warning(reports: &[&FullReport]) -> Option<&'static str> {
 }
 
 /// Returns the lines for a terminal; none if no run has an incident.
-pub(super) fn lines(reports: &[FullReport]) -> Vec<String> {
+pub(super) fn lines(reports: &[Report]) -> Vec<String> {
     let reports: Vec<_> = reports.iter().collect();
     let answers = answers(&reports);
     if answers.is_empty() {
@@ -86,7 +86,7 @@ pub(super) fn lines(reports: &[FullReport]) -> Vec<String> {
 }
 
 /// Returns the answers in Markdown.
-pub(super) fn markdown(reports: &[FullReport]) -> String {
+pub(super) fn markdown(reports: &[Report]) -> String {
     let reports: Vec<_> = reports.iter().collect();
     let answers = answers(&reports);
     if answers.is_empty() {
@@ -114,7 +114,7 @@ pub(super) fn markdown(reports: &[FullReport]) -> String {
 }
 
 /// Returns the answers in HTML, for the page with all runs.
-pub(super) fn html<'a>(reports: impl Iterator<Item = &'a FullReport>) -> String {
+pub(super) fn html<'a>(reports: impl Iterator<Item = &'a Report>) -> String {
     let reports: Vec<_> = reports.collect();
     let answers = answers(&reports);
     if answers.is_empty() {
@@ -155,7 +155,6 @@ fn address(link: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::report::Report;
     use crate::report::tests::{report, summary, to_index, to_markdown};
     use crate::scenario::RealIncident;
 
@@ -179,8 +178,7 @@ mod tests {
             report_with_incident("broken", Verdict::Failed),
             report_with_incident("left-out", Verdict::Skipped),
         ];
-        let full = reports.clone().map(FullReport::from);
-        let all: Vec<_> = full.iter().collect();
+        let all: Vec<_> = reports.iter().collect();
         let words = answers(&all)
             .iter()
             .map(IncidentResult::word)

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use rehearse_nomad::escape::html as escaped;
 use serde::{Deserialize, Serialize};
 
-use super::FullReport;
+use super::Report;
 use super::html::escaped_with_code;
 use super::html::tables::{enclosed, section, table, table_row};
 use crate::lists::first_few;
@@ -61,10 +61,10 @@ impl SchedulerReport {
 }
 
 /// Violations with their runs.
-type Group<'r> = Vec<(&'r FullReport, &'r Violation)>;
+type Group<'r> = Vec<(&'r Report, &'r Violation)>;
 
 /// Returns the violations by rule and known bug, each group with its heading. Unknown ones come first.
-fn grouped<'r>(reports: impl IntoIterator<Item = &'r FullReport>) -> Vec<(String, Group<'r>)> {
+fn grouped<'r>(reports: impl IntoIterator<Item = &'r Report>) -> Vec<(String, Group<'r>)> {
     let mut groups: BTreeMap<_, Group<'r>> = BTreeMap::new();
     for report in reports {
         for violation in &report.scheduler.violations {
@@ -88,14 +88,14 @@ fn grouped<'r>(reports: impl IntoIterator<Item = &'r FullReport>) -> Vec<(String
     headed.collect()
 }
 
-pub(super) fn lines(reports: &[FullReport]) -> Vec<String> {
+pub(super) fn lines(reports: &[Report]) -> Vec<String> {
     grouped(reports)
         .into_iter()
         .map(|(heading, _)| heading)
         .collect()
 }
 
-pub(super) fn broken_rules<'r>(reports: impl Iterator<Item = &'r FullReport>) -> String {
+pub(super) fn broken_rules<'r>(reports: impl Iterator<Item = &'r Report>) -> String {
     const EXAMPLES: usize = 10;
     let mut broken = String::new();
     for (heading, group) in grouped(reports) {
@@ -126,7 +126,7 @@ pub(super) fn broken_rules<'r>(reports: impl Iterator<Item = &'r FullReport>) ->
     section("Broken rules", &broken)
 }
 
-pub(super) fn accepted_actions<'r>(reports: impl Iterator<Item = &'r FullReport>) -> String {
+pub(super) fn accepted_actions<'r>(reports: impl Iterator<Item = &'r Report>) -> String {
     section("Accepted operator actions", &reached_table(reports))
 }
 
@@ -138,7 +138,7 @@ pub(crate) fn link_to(bug: Option<&KnownBug>) -> String {
 }
 
 /// Returns a job's actions, the faults and its evaluations in one table, by time.
-fn history(report: &FullReport, violation: &Violation) -> String {
+fn history(report: &Report, violation: &Violation) -> String {
     let mut events = Vec::new();
     for step in &report.steps {
         if step.number == violation.step {
@@ -168,7 +168,7 @@ fn history(report: &FullReport, violation: &Violation) -> String {
     enclosed("<div class=\"words history\">", &table, "</div>")
 }
 
-fn reached_table<'r>(reports: impl Iterator<Item = &'r FullReport>) -> String {
+fn reached_table<'r>(reports: impl Iterator<Item = &'r Report>) -> String {
     let mut total: BTreeMap<&str, BTreeMap<&str, usize>> = BTreeMap::new();
     for (situation, counts) in reports.flat_map(|report| &report.scheduler.reached) {
         for (action, count) in counts {

@@ -2,41 +2,21 @@
 
 use rehearse_nomad::spec::{AgentName, Arch, Role};
 use rehearse_nomad::target::AgentInfo;
-use rehearse_nomad::timeline::{Timeline, TimelineEvent, TimelineEventKind};
+use rehearse_nomad::timeline::{TimelineEvent, TimelineEventKind};
 
 use super::*;
 
-fn full(reports: &[Report]) -> Vec<FullReport> {
-    reports.iter().cloned().map(Into::into).collect()
-}
-
 pub(super) fn summary(reports: &[Report]) -> String {
-    text::terminal_summary(&full(reports), false)
-}
-
-fn to_junit(reports: &[Report]) -> String {
-    junit::junit_suite(&full(reports))
+    text::terminal_summary(reports, false)
 }
 
 pub(super) fn to_markdown(reports: &[Report]) -> String {
-    markdown::markdown_summary(&full(reports), None)
-}
-
-pub(super) fn to_html(report: &Report, timeline: &Timeline) -> String {
-    html::run_page(&report.clone().into(), timeline)
+    markdown::markdown_summary(reports, None)
 }
 
 pub(super) fn to_index(runs: &[(&Report, Option<String>)]) -> String {
-    let (reports, addresses): (Vec<FullReport>, Vec<_>) = runs
-        .iter()
-        .map(|(report, address)| ((*report).clone().into(), address.clone()))
-        .unzip();
-    let verdict = Verdict::combine(reports.iter().filter_map(FullReport::counts_as));
-    html::index_page(
-        &Vec::from_iter(reports.iter().zip(addresses)),
-        None,
-        verdict,
-    )
+    let verdict = Verdict::combine(runs.iter().filter_map(|(report, _)| report.counts_as()));
+    html::index_page(runs, None, verdict)
 }
 
 fn engine(simulated: bool) -> EngineInfo {
@@ -50,20 +30,18 @@ fn engine(simulated: bool) -> EngineInfo {
 
 pub(crate) fn report(verdict: Verdict) -> Report {
     let engine = engine(true);
+    let reason = (verdict != Verdict::Passed).then(|| "no leader <within> 15 s & more".to_owned());
+    let causes = reason.iter().map(|why| RunFindingKind::Cause.with(why));
+    let scenario = Scenario::new("leader-failover", "the leader crashes");
     Report {
-        schema: SCHEMA,
-        scenario: "leader-failover".into(),
-        description: "the leader crashes".into(),
-        incidents: Vec::new(),
         verdict,
-        reason: (verdict != Verdict::Passed).then(|| "no leader <within> 15 s & more".to_owned()),
+        findings: causes
+            .chain([RunFindingKind::Note.with("a note")])
+            .collect(),
+        reason,
         cluster: "demo".into(),
-        agents: Vec::new(),
-        configuration: None,
         engine_label: engine.label(),
         engine,
-        seed: 7,
-        started_at: "2026-01-02T03:04:05Z".into(),
         took_ms: 20_500.0,
         spent: Some(TimeSpent {
             nomad_ms: 16_000.0,
@@ -79,7 +57,6 @@ pub(crate) fn report(verdict: Verdict) -> Report {
             started_ms: 1.0,
             took_ms: 2.0,
         }],
-        steps_left_out: 0,
         measures: vec![
             Measure {
                 at_most: Some(15_000.0),
@@ -87,11 +64,8 @@ pub(crate) fn report(verdict: Verdict) -> Report {
             },
             Measure::count("requests_lost", 0),
         ],
-        notes: vec!["a note".into()],
-        cluster_fit: true,
         evidence: Some("target/rehearsals/leader-failover-7f3a/".into()),
-        again: None,
-        not_run: false,
+        ..Report::new(&scenario, 7, "2026-01-02T03:04:05Z")
     }
 }
 
@@ -115,7 +89,7 @@ fn only_a_passed_run_exits_with_zero() {
 
 #[test]
 fn after_a_broken_rule_the_failed_step_is_that_of_the_reason() {
-    let mut run = FullReport::from(report(Verdict::Failed));
+    let mut run = report(Verdict::Failed);
     let failures = [(2, "a rule is broken"), (4, "a server has crashed")];
     let steps = failures.map(|(number, seen)| StepReport {
         number,
@@ -206,7 +180,7 @@ fn the_label_of_an_emulated_engine_says_so() {
 
 #[test]
 fn junit_contains_counts_reasons_and_the_engine() {
-    let xml = to_junit(&[report(Verdict::Failed), report(Verdict::Inconclusive)]);
+    let xml = junit_suite(&[report(Verdict::Failed), report(Verdict::Inconclusive)]);
     assert!(
         xml.contains("tests=\"2\" failures=\"1\" errors=\"1\" skipped=\"0\""),
         "{xml}"
@@ -248,7 +222,7 @@ fn runs_that_did_not_start_are_reported_as_inconclusive() {
     let scenario = Scenario::new("later", "");
     let not_run = |failure| Report::not_started(&scenario, 1, "2026-01-02T03:04:05Z", failure);
     let reports = [report(Verdict::Passed), not_run(None), not_run(None)];
-    let xml = to_junit(&reports);
+    let xml = junit_suite(&reports);
     let counts = r#"tests="3" failures="0" errors="2" skipped="0""#;
     assert!(xml.contains(counts), "{xml}");
     assert!(xml.contains(r#"name="later #2""#), "{xml}");
@@ -257,12 +231,12 @@ fn runs_that_did_not_start_are_reported_as_inconclusive() {
         scenario: "later".into(),
         ..report(Verdict::Passed)
     };
-    let xml = to_junit(&[again, not_run(None)]);
+    let xml = junit_suite(&[again, not_run(None)]);
     assert!(xml.contains(r#"name="later #2""#), "{xml}");
     let text = summary(&reports);
     assert!(text.contains("\n1 passed, 2 not run (SIMULATED"), "{text}");
     assert!(!text.contains("later"), "{text}");
-    let xml = to_junit(&[not_run(Some("there is no Docker"))]);
+    let xml = junit_suite(&[not_run(Some("there is no Docker"))]);
     let why = r#"<error message="not run: there is no Docker">"#;
     assert!(xml.contains(why), "{xml}");
     let json = to_json(&not_run(None));

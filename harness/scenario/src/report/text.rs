@@ -10,8 +10,8 @@ use rehearse_nomad::spent::TimeSpent;
 use rehearse_nomad::target::{AgentInfo, EngineInfo};
 use rehearse_nomad::timeline::{TimelineEvent, TimelineEventKind};
 
-use super::full::of_kind;
-use super::{FullReport, Verdict, assumptions, distinct, outages, verdict_counts};
+use super::findings::of_kind;
+use super::{Report, Verdict, assumptions, distinct, outages, verdict_counts};
 use crate::accept::Acceptance;
 
 /// Returns the line for an event during a run; `None` if the event is only written to the run's folder. Each
@@ -72,7 +72,7 @@ const MAX_NOTES: usize = 10;
 const MAX_LISTED_RUNS: usize = 50;
 
 /// Returns a table of several runs, with details of those that did not pass.
-pub fn terminal_summary(reports: &[FullReport], with_changes: bool) -> String {
+pub fn terminal_summary(reports: &[Report], with_changes: bool) -> String {
     let mut lines = Vec::new();
     let is_many = reports.len() > MAX_LISTED_RUNS;
     for report in reports {
@@ -135,7 +135,7 @@ pub fn terminal_summary(reports: &[FullReport], with_changes: bool) -> String {
     escape::joined(&lines)
 }
 
-fn assumption_lines(reports: &[FullReport], is_verbose: bool) -> Vec<String> {
+fn assumption_lines(reports: &[Report], is_verbose: bool) -> Vec<String> {
     let all = distinct(RunFindingKind::Assumed, reports);
     let have_topics = all.iter().all(|found| assumptions::topic(found).is_some());
     if !is_verbose && all.len() > MAX_NOTES && have_topics {
@@ -158,7 +158,7 @@ pub(crate) const REMARKS: [RunFindingKind; 5] = [
     RunFindingKind::Warning,
 ];
 
-fn remarks(report: &FullReport) -> impl Iterator<Item = String> {
+fn remarks(report: &Report) -> impl Iterator<Item = String> {
     let all = report.findings.iter();
     all.filter(|found| REMARKS.contains(&found.kind) && Some(&found.text) != report.reason.as_ref())
         .map(ToString::to_string)
@@ -225,7 +225,7 @@ pub(super) const MINOR: [RunFindingKind; 9] = [
     RunFindingKind::Note,
 ];
 
-fn note_lines(report: &FullReport) -> Vec<String> {
+fn note_lines(report: &Report) -> Vec<String> {
     let mut lines = Vec::new();
     let plain_notes = report.notes_of(&MINOR);
     for note in plain_notes.iter().take(MAX_NOTES) {
@@ -266,12 +266,12 @@ pub(crate) fn format_number(value: f64) -> String {
 }
 
 /// Returns the number and the location of the step at which a run ended, if it did not pass.
-pub(super) fn failed_step(report: &FullReport) -> String {
+pub(super) fn failed_step(report: &Report) -> String {
     let position = report.failed_step_position();
     position.map_or_else(String::new, |position| format!(", step {position}"))
 }
 
-fn failure_line(report: &FullReport) -> String {
+fn failure_line(report: &Report) -> String {
     let reason = report.reason.as_deref().unwrap_or("no reason given");
     let place = failed_step(report);
     format!("{}: `{}`{place}: {reason}", report.word(), report.scenario)
@@ -281,7 +281,7 @@ fn failure_line(report: &FullReport) -> String {
 const SPENT_FROM_MS: f64 = 10_000.0;
 
 /// Returns how the total time of all runs was spent.
-fn time_spent(reports: &[FullReport]) -> Option<String> {
+fn time_spent(reports: &[Report]) -> Option<String> {
     let all: TimeSpent = reports.iter().filter_map(|report| report.spent).sum();
     if all.nomad_ms < SPENT_FROM_MS {
         return None;
@@ -310,7 +310,7 @@ pub(crate) fn accepted_entries<'f>(
     Some(format!("accepted: {names}"))
 }
 
-pub(crate) fn total_line(reports: &[FullReport]) -> String {
+pub(crate) fn total_line(reports: &[Report]) -> String {
     let simulated = if reports.iter().any(|report| report.engine.simulated) {
         " (SIMULATED: nothing here ran on Nomad itself)"
     } else {

@@ -13,7 +13,7 @@ use rehearse_nomad::timeline::TimelineRecorder;
 
 use crate::files::{PAGE, ReportFolderError, write_whole};
 use crate::report::allocations::ReportedAllocation;
-use crate::report::{self, FullReport, Verdict};
+use crate::report::{self, Report, Verdict};
 
 /// How many lines of each agent's log are kept.
 const LOG_LINES: usize = 500;
@@ -35,11 +35,6 @@ struct EarlierRuns {
     note: String,
     /// The command that repeats them and this run.
     again: Option<String>,
-}
-
-fn add_error(report: &mut FullReport, error: &ReportFolderError) {
-    report.add_notes([with_causes(error)]);
-    report.notes = rehearse_nomad::finding::to_notes(&report.findings);
 }
 
 impl ReportFolder {
@@ -104,7 +99,7 @@ impl ReportFolder {
     /// fails, too, the report has no `evidence`.
     pub(super) async fn save(
         &self,
-        report: &mut FullReport,
+        report: &mut Report,
         seen: (&TimelineRecorder, &[ReportedAllocation]),
         target: Option<&dyn Target>,
     ) {
@@ -112,29 +107,28 @@ impl ReportFolder {
         let Err(error) = self.write(&self.path, report, seen, target).await else {
             return;
         };
-        add_error(report, &error);
+        report.add_notes([with_causes(&error)]);
         report.evidence = Some(display_path(&self.fallback));
         if let Err(error) = self.write(&self.fallback, report, seen, target).await {
-            add_error(report, &error);
+            report.add_notes([with_causes(&error)]);
             report.evidence = None;
         }
     }
 
-    fn name_earlier_runs(&self, report: &mut FullReport, secrets: &RunSecrets) {
+    fn name_earlier_runs(&self, report: &mut Report, secrets: &RunSecrets) {
         if let Some(earlier) = &self.earlier
             && matches!(report.verdict, Verdict::Failed | Verdict::Inconclusive)
         {
             report.add_notes([earlier.note.clone()]);
             report.again.clone_from(&earlier.again);
             super::hide::in_report(secrets, report);
-            report.notes = rehearse_nomad::finding::to_notes(&report.findings);
         }
     }
 
     async fn write(
         &self,
         folder: &Path,
-        report: &FullReport,
+        report: &Report,
         (recorder, allocations): (&TimelineRecorder, &[ReportedAllocation]),
         target: Option<&dyn Target>,
     ) -> Result<(), ReportFolderError> {

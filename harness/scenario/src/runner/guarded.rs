@@ -3,10 +3,10 @@
 use rehearse_nomad::finding::RunFindingKind;
 
 use crate::guard::LiveRunGuard;
-use crate::report::{FullReport, Verdict};
+use crate::report::{Report, Verdict};
 
 /// Says what has happened to the other jobs. With `differences` from the beginning, the run does not pass.
-pub(super) fn complete(guard: &LiveRunGuard, report: &mut FullReport, differences: &[String]) {
+pub(super) fn complete(guard: &LiveRunGuard, report: &mut Report, differences: &[String]) {
     report.findings.splice(0..0, guard.other_jobs());
     let reopened = guard.reopened_nodes();
     if !reopened.is_empty() {

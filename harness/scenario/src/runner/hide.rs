@@ -3,7 +3,7 @@
 use rehearse_nomad::finding::{RunFinding, RunFindingSubject};
 use rehearse_nomad::secrets::RunSecrets;
 
-use crate::report::{Configuration, FullReport};
+use crate::report::{Configuration, Report};
 use crate::scenario::Scenario;
 use crate::step::Step;
 
@@ -34,17 +34,9 @@ impl Scenario {
     }
 }
 
-pub(super) fn in_report(secrets: &RunSecrets, full: &mut FullReport) {
-    let FullReport {
-        report,
-        findings,
-        scheduler,
-        evaluations,
-        inventory,
-        ..
-    } = full;
-    in_findings(secrets, findings);
-    for violation in &mut scheduler.violations {
+pub(super) fn in_report(secrets: &RunSecrets, report: &mut Report) {
+    in_findings(secrets, &mut report.findings);
+    for violation in &mut report.scheduler.violations {
         for text in violation
             .allocations
             .iter_mut()
@@ -55,7 +47,9 @@ pub(super) fn in_report(secrets: &RunSecrets, full: &mut FullReport) {
         }
     }
     // A constraint, with its values, is a key of the placement metrics.
-    evaluations.retain(|eval| !secrets.are_in(&serde_json::json!(eval).to_string()));
+    report
+        .evaluations
+        .retain(|eval| !secrets.are_in(&serde_json::json!(eval).to_string()));
     for text in report.reason.iter_mut().chain(&mut report.again) {
         secrets.hide(text);
     }
@@ -66,7 +60,7 @@ pub(super) fn in_report(secrets: &RunSecrets, full: &mut FullReport) {
     if let Some(configuration) = &mut report.configuration {
         in_configuration(secrets, configuration);
     }
-    if let Some(details) = inventory {
+    if let Some(details) = &mut report.inventory {
         in_configuration(secrets, &mut details.machines);
         for value in details.cluster.values_mut() {
             secrets.hide_in_json(value);
@@ -111,8 +105,10 @@ pub(super) fn in_findings(secrets: &RunSecrets, findings: &mut [RunFinding]) {
 
 #[cfg(test)]
 mod tests {
+    use rehearse_nomad::finding::RunFindingKind;
+
     use crate::fake::{Defects, FakeTarget};
-    use crate::runner::{Options, run};
+    use crate::runner::{RunRequest, run};
 
     #[tokio::test(flavor = "multi_thread")]
     async fn a_run_hides_the_values_of_its_steps_but_not_its_names() {
@@ -132,11 +128,13 @@ mod tests {
         }"#;
         let scenario = crate::scenario::read("a", text, None, &[].into()).unwrap();
         let target = FakeTarget::start(std::time::Duration::ZERO, Defects::default()).await;
-        let options = Options {
-            notes: vec!["shopfront whoami password OpenSesame42 Swordfish7".to_owned()],
-            ..Options::with_seed(1)
+        let request = RunRequest {
+            findings: vec![
+                RunFindingKind::Note.with("shopfront whoami password OpenSesame42 Swordfish7"),
+            ],
+            ..RunRequest::with_seed(1)
         };
-        let notes = run(&scenario, &target, options).await.notes;
+        let notes = run(&scenario, &target, request).await.notes();
         assert_eq!(notes[0], "shopfront whoami password (secret) (secret)");
     }
 }

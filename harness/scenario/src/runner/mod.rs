@@ -40,14 +40,14 @@ use rehearse_nomad::journal::JournalError;
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::setting::ValueStorage;
 use rehearse_nomad::target::{Capability, Target};
-use rehearse_nomad::timeline::{TimelineEventKind, TimelineListener, TimelineRecorder, millis};
+use rehearse_nomad::timeline::{TimelineEventKind, TimelineRecorder, millis};
 use rehearse_nomad::{finding, spent};
 
 use crate::compare::LastResults;
 use crate::inventory::{self, Inventory};
 use crate::job_test::diagnosis::{self, FailureWatcher, reporting};
 use crate::report::allocations::ReportedAllocation;
-use crate::report::{AgentReport, FullReport, Report, Verdict};
+use crate::report::{AgentReport, Report, Verdict};
 use crate::scenario::Scenario;
 use crate::step::journal::RunJournal;
 use crate::step::{ActiveFaults, Step, StepContext, heal_all, last_check};
@@ -72,48 +72,9 @@ use residue::States;
 use result::StepsResult;
 use watch::Death;
 
-/// Options for the run of a scenario.
-pub struct Options {
-    /// The seed for all random choices.
-    pub seed: u64,
-    /// The folder for the run's files; with `None`, no files are written.
-    pub folder: Option<ReportFolder>,
-    /// Whether to keep the jobs if the run does not pass.
-    pub keep_failed: bool,
-    /// Ends the run early. All faults are healed then, too.
-    pub interrupt: rehearse_nomad::interrupt::Interrupt,
-    /// Is called for every event when it happens.
-    pub listener: Option<TimelineListener>,
-    /// When this time is over and no fault is active, all steps from the next fault up to the last `stop` are
-    /// skipped. So a soak test ends in time with any schedule.
-    pub until: Option<Duration>,
-    /// Additional notes for the report.
-    pub notes: Vec<String>,
-}
-
-impl Options {
-    /// Returns options with this seed, without files and interruption.
-    pub fn with_seed(seed: u64) -> Self {
-        Self {
-            seed,
-            folder: None,
-            keep_failed: false,
-            interrupt: rehearse_nomad::interrupt::Interrupt::never(),
-            listener: None,
-            until: None,
-            notes: Vec::new(),
-        }
-    }
-}
-
 /// Runs a scenario and restores the cluster. It does not panic, whatever the cluster does; all problems are
 /// in the report.
-pub async fn run(scenario: &Scenario, target: &dyn Target, options: Options) -> Report {
-    run_with(scenario, target, options.into()).await.report
-}
-
-/// Like [`run`], with everything that a run can be given.
-pub async fn run_with(scenario: &Scenario, target: &dyn Target, request: RunRequest) -> FullReport {
+pub async fn run(scenario: &Scenario, target: &dyn Target, request: RunRequest) -> Report {
     // This future is too large to be copied on the stack of a test.
     spent::accounted(Box::pin(play(scenario, target, request))).await
 }
@@ -124,23 +85,18 @@ pub async fn skip(
     target: Option<&dyn Target>,
     request: RunRequest,
     why: String,
-) -> FullReport {
+) -> Report {
     let recorder = TimelineRecorder::hiding(request.secrets, request.listener);
     let empty = match target {
         Some(target) => new_report(scenario, target, request.seed, &recorder),
-        None => Report {
-            engine_label: "no cluster".to_owned(),
-            not_run: false,
-            ..Report::not_started(scenario, request.seed, &recorder.started_at(), None)
-        },
+        None => Report::new(scenario, request.seed, &recorder.started_at()),
     };
-    let report = Report {
+    let mut report = Report {
         verdict: Verdict::Skipped,
         reason: Some(why),
         evidence: request.folder.as_ref().map(ReportFolder::display_path),
         ..empty
     };
-    let mut report = FullReport::from(report);
     if let Some(target) = target {
         add_inventory(&mut report, request.inventory, target).await;
     }
@@ -158,15 +114,15 @@ pub async fn store_inventory(
     secrets.add_all(&outline.secrets);
     let recorder = TimelineRecorder::hiding(secrets, None);
     let scenario = Scenario::new(inventory::WITHOUT_RUN, "how the cluster is set up");
-    let mut report = FullReport::from(Report {
+    let mut report = Report {
         schema: rehearse_nomad::inventory::SCHEMA,
         reason: Some("the cluster was only read".to_owned()),
         cluster: outline.name.clone(),
         engine: outline.engine.clone(),
         engine_label: outline.engine.label(),
-        not_run: false,
-        ..Report::not_started(&scenario, 0, &recorder.started_at(), None)
-    });
+        verdict: Verdict::Skipped,
+        ..Report::new(&scenario, 0, &recorder.started_at())
+    };
     inventory.add_to(&mut report);
     let report = finish(report, (&recorder, &[]), None, None).await;
     let file = reports.join(rehearse_nomad::inventory::FILE);
@@ -175,7 +131,7 @@ pub async fn store_inventory(
     Ok(inventory::InventorySummary::of(&report, &file))
 }
 
-async fn add_inventory(report: &mut FullReport, taken: Option<Inventory>, target: &dyn Target) {
+async fn add_inventory(report: &mut Report, taken: Option<Inventory>, target: &dyn Target) {
     let inventory = match taken {
         Some(inventory) => inventory,
         None => Box::pin(Inventory::take(target, ValueStorage::Checksums)).await,
@@ -190,12 +146,12 @@ pub async fn wait_until_healthy(
     fitness::wait(&StepContext::without_run(target)).await
 }
 
-async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest) -> FullReport {
+async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest) -> Report {
     request.secrets.add_all(&scenario.secrets());
     let inputs = request.step_inputs();
     let (seed, folder, listener) = (request.seed, request.folder.take(), request.listener.take());
     let recorder = TimelineRecorder::hiding(request.secrets.with_tokens_of(target), listener);
-    let mut report = FullReport::from(new_report(scenario, target, seed, &recorder));
+    let mut report = new_report(scenario, target, seed, &recorder);
     report.findings = target.findings();
     report.findings.append(&mut request.findings);
     report.evidence = folder.as_ref().map(|folder| folder.display_path());
@@ -261,7 +217,7 @@ async fn prepare(
     scenario: &Scenario,
     target: &dyn Target,
     request: &RunRequest,
-    report: &mut FullReport,
+    report: &mut Report,
 ) -> Result<Option<Arc<RunJournal>>, (Verdict, String)> {
     if let Some(reason) = why_skipped(scenario, target, request).await {
         return Err((Verdict::Skipped, reason));
@@ -286,7 +242,7 @@ async fn judge(
     failure_watcher: FailureWatcher,
     meter: LoadMeter,
     steps: StepsResult,
-    report: &mut FullReport,
+    report: &mut Report,
 ) -> Vec<ReportedAllocation> {
     let last = report.steps.last().filter(|_| report.steps_left_out == 0);
     let failed = last.filter(|step| step.verdict == Verdict::Failed);
@@ -385,7 +341,7 @@ async fn run_and_heal(
     request: &RunRequest,
     context: &StepContext<'_>,
     failure_watcher: &mut FailureWatcher,
-    report: &mut FullReport,
+    report: &mut Report,
 ) -> (StepsResult, States) {
     if let Some(dead) = fitness::not_running(context.target).await {
         report.cluster_fit = false;
@@ -464,7 +420,7 @@ async fn clean_up(
     context: &StepContext<'_>,
     keeps_jobs: bool,
     before: States,
-    report: &mut FullReport,
+    report: &mut Report,
 ) {
     // A new cluster starts sooner than a broken one recovers.
     let is_broken = context.ledger.is_death_failure()
@@ -522,14 +478,11 @@ fn new_report(
     recorder: &TimelineRecorder,
 ) -> Report {
     Report {
-        verdict: Verdict::Inconclusive,
-        reason: None,
         cluster: target.name().to_owned(),
         agents: target.agents().iter().map(AgentReport::of).collect(),
         engine: target.engine().clone(),
         engine_label: target.engine().label(),
-        not_run: false,
-        ..Report::not_started(scenario, seed, &recorder.started_at(), None)
+        ..Report::new(scenario, seed, &recorder.started_at())
     }
 }
 
@@ -539,7 +492,7 @@ async fn run_and_check(
     request: &RunRequest,
     context: &StepContext<'_>,
     failure_watcher: &mut FailureWatcher,
-    report: &mut FullReport,
+    report: &mut Report,
 ) -> StepsResult {
     last_check::prepare(context).await;
     let cut = watch::wait_for_early_end(context.clone(), request.interrupt.clone());
@@ -568,7 +521,7 @@ async fn run_and_check(
 async fn stop_and_heal(
     context: &StepContext<'_>,
     mut result: StepsResult,
-    report: &mut FullReport,
+    report: &mut Report,
 ) -> StepsResult {
     let mut undone = None;
     let mut reason = StopReason::AsPlanned;
@@ -625,7 +578,7 @@ async fn stop_and_heal(
 
 /// Heals the active faults. Returns the agent that ended unexpectedly before, and the faults that could not
 /// be healed.
-async fn heal(context: &StepContext<'_>, report: &mut FullReport) -> (Option<Death>, Vec<String>) {
+async fn heal(context: &StepContext<'_>, report: &mut Report) -> (Option<Death>, Vec<String>) {
     // This must be checked before healing, which starts the agents again.
     let died = watch::find_dead_agent(context).await;
     let unhealed = heal_all(context).await;
@@ -634,11 +587,11 @@ async fn heal(context: &StepContext<'_>, report: &mut FullReport) -> (Option<Dea
 }
 
 async fn finish(
-    mut report: FullReport,
+    mut report: Report,
     (recorder, allocations): (&TimelineRecorder, &[ReportedAllocation]),
     folder: Option<ReportFolder>,
     target: Option<&dyn Target>,
-) -> FullReport {
+) -> Report {
     report.took_ms = millis(recorder.elapsed());
     if report.verdict != Verdict::Skipped {
         report.spent = spent::so_far(report.took_ms);
@@ -658,7 +611,6 @@ async fn finish(
             .insert(0, finding::RunFindingKind::Cause.with(reason));
     }
     hide::in_report(recorder.secrets(), &mut report);
-    report.notes = finding::to_notes(&report.findings);
     if let Some(folder) = folder {
         folder
             .save(&mut report, (recorder, allocations), target)

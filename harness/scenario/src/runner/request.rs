@@ -1,4 +1,4 @@
-//! Everything that a run is given. The released [`Options`] cannot get fields, so they are converted to this.
+//! Everything that a run is given.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -13,21 +13,28 @@ use rehearse_nomad::interrupt::Interrupt;
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::timeline::TimelineListener;
 
-use super::{HostProblems, Options, ReportFolder};
+use super::{HostProblems, ReportFolder};
 use crate::accept::Criteria;
 use crate::guard::LiveRunGuard;
 use crate::job::ScenarioJobs;
 use crate::job_test::diagnosis::reporting;
-use crate::report::{FullReport, notes};
+use crate::report::Report;
 use crate::step::inputs::{StepInputs, UserAgentConfig};
 
-/// How to run a scenario. The first fields are those of [`Options`].
+/// How to run a scenario.
 pub struct RunRequest {
+    /// The seed for all random choices.
     pub seed: u64,
+    /// The folder for the run's files; with `None`, no files are written.
     pub folder: Option<ReportFolder>,
+    /// Whether to keep the jobs if the run does not pass.
     pub keep_failed: bool,
+    /// Ends the run early. All faults are healed then, too.
     pub interrupt: Interrupt,
+    /// Is called for every event when it happens.
     pub listener: Option<TimelineListener>,
+    /// When this time is over and no fault is active, all steps from the next fault up to the last `stop` are
+    /// skipped. So a soak test ends in time with any schedule.
     pub until: Option<Duration>,
     /// What the user has accepted, and what they demand.
     pub criteria: Criteria,
@@ -71,16 +78,17 @@ pub struct RunRequest {
     pub test: TestInputs,
 }
 
-impl From<Options> for RunRequest {
-    fn from(options: Options) -> Self {
+impl RunRequest {
+    /// Returns a request for a run that writes no files and cannot be interrupted.
+    pub fn with_seed(seed: u64) -> Self {
         Self {
-            seed: options.seed,
-            folder: options.folder,
-            keep_failed: options.keep_failed,
-            interrupt: options.interrupt,
-            listener: options.listener,
-            until: options.until,
-            findings: Vec::from_iter(options.notes.iter().flat_map(|note| notes::read(note))),
+            seed,
+            folder: None,
+            keep_failed: false,
+            interrupt: Interrupt::never(),
+            listener: None,
+            until: None,
+            findings: Vec::new(),
             criteria: Criteria::default(),
             is_named: true,
             scenario_jobs: None,
@@ -102,11 +110,9 @@ impl From<Options> for RunRequest {
             test: TestInputs::default(),
         }
     }
-}
 
-impl RunRequest {
     /// Completes the verdict of its run with what the user has asked for.
-    pub(super) fn judged(&self, mut report: FullReport) -> FullReport {
+    pub(super) fn judged(&self, mut report: Report) -> Report {
         if let Some(scenario_jobs) = &self.scenario_jobs {
             reporting::keep_doubts_of_this_run(scenario_jobs, &mut report.findings);
         }
@@ -135,7 +141,7 @@ impl RunRequest {
 
 impl Default for RunRequest {
     fn default() -> Self {
-        Options::with_seed(0).into()
+        Self::with_seed(0)
     }
 }
 

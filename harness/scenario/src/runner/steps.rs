@@ -9,7 +9,7 @@ use rehearse_nomad::timeline::millis;
 use super::RunRequest;
 use super::result::StepsResult;
 use crate::job_test::diagnosis::FailureWatcher;
-use crate::report::{FullReport, StepReport, Verdict};
+use crate::report::{Report, StepReport, Verdict};
 use crate::scenario::Scenario;
 use crate::soak::coverage::{self, SoakCoverage};
 use crate::soak::purge;
@@ -47,7 +47,7 @@ pub(super) async fn run(
     request: &RunRequest,
     context: &StepContext<'_>,
     failure_watcher: &mut FailureWatcher,
-    report: &mut FullReport,
+    report: &mut Report,
 ) -> StepsResult {
     let steps = &scenario.steps;
     let mut limit = TimeLimit {

@@ -243,7 +243,7 @@ mod tests {
     use crate::fake::{Defects, FakeTarget};
     use crate::fault::Fault;
     use crate::pick::AgentSelector;
-    use crate::runner::{Options, run};
+    use crate::runner::{RunRequest, run};
     use crate::scenario::Scenario;
     use crate::step::Step;
 
@@ -274,13 +274,13 @@ mod tests {
                 drop(sender);
             }
         };
-        let options = Options {
+        let request = RunRequest {
             listener: Some(Box::new(listener)),
-            ..Options::with_seed(1)
+            ..RunRequest::with_seed(1)
         };
         let scenario = scenario.then(hold);
         tokio::select! {
-            report = run(&scenario, target, options) => panic!("{report:?}"),
+            report = run(&scenario, target, request) => panic!("{report:?}"),
             _ = reached => {}
         }
     }
@@ -333,13 +333,13 @@ mod tests {
         let mut target = FakeTarget::start(Duration::from_millis(50), Defects::default()).await;
         target.journal = Some(path.clone());
         let scenario = Scenario::new("test", "").then(inject(Fault::Pause, 2));
-        let _report = run(&scenario, &target, Options::with_seed(1)).await;
+        let _report = run(&scenario, &target, RunRequest::with_seed(1)).await;
         assert_eq!(std::fs::read_to_string(&path).unwrap(), "");
         // If the journal cannot be written, nothing is changed.
         std::fs::remove_file(&path).unwrap();
         std::fs::create_dir(&path).unwrap();
         let before = target.calls().len();
-        let report = run(&scenario, &target, Options::with_seed(1)).await;
+        let report = run(&scenario, &target, RunRequest::with_seed(1)).await;
         let reason = report.reason.unwrap_or_default();
         assert!(reason.contains("cannot open the heal journal"), "{reason}");
         assert_eq!(target.calls().len(), before);

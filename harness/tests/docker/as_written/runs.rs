@@ -50,7 +50,12 @@ async fn scenarios_run_on_the_configuration_and_leave_nothing() {
         let server = &report.configuration.unwrap().agents[0];
         assert_eq!(server.settings["log_level"], "DEBUG");
         assert_eq!(report.agents.len(), 2);
-        assert!(report.notes.concat().contains("changed here: acl.enabled"));
+        assert!(
+            report
+                .notes()
+                .concat()
+                .contains("changed here: acl.enabled")
+        );
         assert!(report.again.unwrap().contains("SECRET_LEVEL"));
     }
 }
@@ -77,10 +82,10 @@ async fn a_run_has_the_verdict_of_the_boot() {
     assert!(text.contains("assumed: the machines come up"), "{text}");
     // The warning is only in the result, and has one line.
     assert!(!text.contains("never starts it"), "{text}");
-    assert!(!reports[0].notes.concat().contains('\n'));
+    assert!(!reports[0].notes().concat().contains('\n'));
     assert!(
         reports[0]
-            .notes
+            .notes()
             .concat()
             .contains("warning: this cluster would not come up")
     );

@@ -161,15 +161,15 @@ async fn forecast(sandbox: &Sandbox, api: &Api, [old, new]: &[String; 2]) -> Str
         new,
     ];
     let report = super::run(sandbox, old, &args, Verdict::Failed).await;
-    eprintln!("{:?}\n{}", report.reason, report.notes.join("\n"));
+    eprintln!("{:?}\n{}", report.reason, report.notes().join("\n"));
     assert!(
         !report
-            .notes
+            .notes()
             .iter()
             .any(|note| note.starts_with("assumed: "))
     );
     let others = report
-        .notes
+        .notes()
         .into_iter()
         .filter(|note| note.starts_with("also: "));
     Vec::from_iter(others.chain(report.reason)).join("\n")

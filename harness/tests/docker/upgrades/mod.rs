@@ -224,10 +224,11 @@ async fn a_setting_counts_only_if_nomad_itself_has_it() {
     assert!(
         report
             .reason
+            .as_ref()
             .unwrap()
             .contains("`acl.enabled`, which may need a restart")
     );
-    assert!(report.notes.concat().contains("NOT SECURED"));
+    assert!(report.notes().concat().contains("NOT SECURED"));
 }
 
 async fn settings_outlive_an_upgrade_of_nomad_itself_and_its_way_back() {

@@ -256,7 +256,11 @@ async fn an_upgrade_of_nomad_itself_names_each_problem_and_no_secret() {
         Verdict::Failed,
     )
     .await;
-    let said = format!("{}\n{}", report.reason.unwrap(), report.notes.join("\n"));
+    let said = format!(
+        "{}\n{}",
+        report.reason.as_ref().unwrap(),
+        report.notes().join("\n")
+    );
     eprintln!("{said}");
     for part in [
         "`max_client_disconnect` in job `edge`",
@@ -294,11 +298,11 @@ async fn a_missing_root_key_does_not_fail_an_upgrade_of_nomad_itself() {
         .await;
         assert!(
             report
-                .notes
+                .notes()
                 .iter()
                 .any(|note| note.contains("for lack of their root key")),
             "{:?}",
-            report.notes
+            report.notes()
         );
     }
 }
@@ -327,11 +331,11 @@ async fn a_job_that_nomad_itself_would_restart_is_named_with_its_field() {
     )
     .await;
     assert_eq!(
-        report.reason.unwrap(),
+        report.reason.as_ref().unwrap(),
         "Nomad 1.7.7 would restart the unchanged job `agent`; its plan changes `main.Consul`"
     );
     // Snapshots of this version do not have the files of jobs.
-    let notes = report.notes.join("\n");
+    let notes = report.notes().join("\n");
     assert!(
         notes.contains("not tested: the files of 1 of 1 jobs"),
         "{notes}"

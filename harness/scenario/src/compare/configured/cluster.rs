@@ -156,7 +156,7 @@ impl<'a> ComparedCluster<'a> {
         let mut cluster = Self {
             report: &run.report,
             configuration: run.report.configuration.as_ref()?,
-            details: run.inventory.as_ref(),
+            details: run.report.inventory.as_ref(),
             is_live: is_live(&run.report),
             original_version: super::version::of_files(run),
             agents: vec![ComparedAgent::default()],
@@ -181,7 +181,7 @@ impl<'a> ComparedCluster<'a> {
             let role = roles.get(&unread.agent).copied();
             cluster.agent(unread.agent.as_str(), role.unwrap_or(Role::Client));
         }
-        for finding in &run.findings {
+        for finding in &run.report.findings {
             match finding.kind {
                 RunFindingKind::Original if with_originals => cluster.restore(&finding.subjects),
                 RunFindingKind::Machine => cluster.name_machine(&finding.subjects),

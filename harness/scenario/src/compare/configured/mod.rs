@@ -96,6 +96,7 @@ impl ComparisonOutcome {
         let with_originals = runs.iter().all(|run| {
             is_live(&run.report)
                 || run
+                    .report
                     .findings
                     .iter()
                     .any(|found| found.kind == finding::RunFindingKind::Original)

@@ -11,7 +11,7 @@ use crate::compare::side::Run;
 const KEY: &str = "version";
 
 pub(super) fn of_files(run: &Run) -> Option<Reading> {
-    let mut findings = run.findings.iter();
+    let mut findings = run.report.findings.iter();
     let finding = findings.find(|finding| finding.kind == RunFindingKind::OriginalVersion)?;
     Some(match &finding.subjects[..] {
         [

@@ -9,7 +9,7 @@ use crate::job::ScenarioJobs;
 use crate::job::adapt::json::{list, text};
 use crate::job::adapt::{NETWORK_TASK, is_stand_in};
 use crate::report::allocations::ReportedAllocation;
-use crate::report::{FullReport, Verdict};
+use crate::report::{Report, Verdict};
 use crate::scenario::Scenario;
 use crate::step::Step;
 
@@ -18,7 +18,7 @@ pub(crate) fn begin(
     scenario_jobs: Option<&ScenarioJobs>,
     mistakes: &[RunFinding],
     criteria: &Criteria,
-    report: &mut FullReport,
+    report: &mut Report,
 ) -> bool {
     let mut mistakes = mistakes.to_vec();
     if let Some(scenario_jobs) = scenario_jobs {

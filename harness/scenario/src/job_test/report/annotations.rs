@@ -5,13 +5,10 @@ use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use super::comparison::Relation;
 use super::outcome::{JobOutcomes, JobResult};
 use crate::job::JobTestMode;
-use crate::report::{FullReport, Verdict, distinct};
+use crate::report::{Report, Verdict, distinct};
 
 /// Returns each annotation with its level. Only a job that has failed, and did not before, gets an error.
-pub fn annotations(
-    outcomes: &JobOutcomes,
-    reports: &[FullReport],
-) -> Vec<(&'static str, RunFinding)> {
+pub fn annotations(outcomes: &JobOutcomes, reports: &[Report]) -> Vec<(&'static str, RunFinding)> {
     let mut all = Vec::new();
     for outcome in &outcomes.jobs {
         let level = match outcomes.verdict_of(outcome) {

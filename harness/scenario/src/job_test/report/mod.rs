@@ -22,7 +22,7 @@ use crate::job::JobTestMode;
 use crate::plural::counted;
 use crate::report::html::{escaped_with_code, tables};
 use crate::report::text::{accepted_entries, total_line};
-use crate::report::{FullReport, JobTableHtml, Verdict, assumptions, distinct};
+use crate::report::{JobTableHtml, Report, Verdict, assumptions, distinct};
 
 const HEAD: [&str; 4] = ["job", "result", "runs", "details"];
 /// How many remarks, and how many details of each kind, the result of a pull request shows without `--verbose`.
@@ -30,7 +30,7 @@ const BRIEF_MAX: usize = 2;
 
 /// The result of `rehearse job test` or `rehearse run app`: one row for each job, with assumptions and remarks.
 pub struct JobTestTable<'r> {
-    reports: Vec<&'r FullReport>,
+    reports: Vec<&'r Report>,
     outcomes: &'r JobOutcomes,
     /// The worst first.
     rows: Vec<&'r JobOutcome>,
@@ -41,7 +41,7 @@ pub struct JobTestTable<'r> {
 
 impl<'r> JobTestTable<'r> {
     /// Returns `None` if there are no jobs.
-    pub fn new(outcomes: &'r JobOutcomes, reports: &'r [FullReport]) -> Option<Self> {
+    pub fn new(outcomes: &'r JobOutcomes, reports: &'r [Report]) -> Option<Self> {
         if outcomes.jobs.is_empty() {
             return None;
         }
@@ -146,7 +146,7 @@ impl<'r> JobTestTable<'r> {
     }
 
     /// Returns the table for the page of these runs, each of which has the address of its own page if there is one.
-    pub fn render(&self, runs: &[(&FullReport, Option<String>)]) -> JobTableHtml {
+    pub fn render(&self, runs: &[(&Report, Option<String>)]) -> JobTableHtml {
         JobTableHtml {
             title: self.title().to_string(),
             tally: self.tally(),
@@ -312,7 +312,7 @@ impl<'r> JobTestTable<'r> {
     /// Returns the text for a terminal. `all` includes the runs that did not start, and `table` lays out rows.
     pub fn text(
         &self,
-        all: &[FullReport],
+        all: &[Report],
         is_verbose: bool,
         table: fn(&[&str], &[Vec<String>]) -> String,
     ) -> String {
@@ -408,16 +408,15 @@ impl<'r> JobTestTable<'r> {
     }
 
     /// `runs` has the address of the page of each run.
-    pub(crate) fn html(&self, runs: &[(&FullReport, Option<String>)]) -> String {
-        let link =
-            |run: &FullReport| match runs.iter().find(|(other, _)| other.report == run.report) {
-                Some((_, Some(address))) => format!(
-                    "<a href=\"{}\">{}</a>",
-                    escaped(address),
-                    escaped(short_name(run))
-                ),
-                _ => escaped(short_name(run)),
-            };
+    pub(crate) fn html(&self, runs: &[(&Report, Option<String>)]) -> String {
+        let link = |run: &Report| match runs.iter().find(|(other, _)| *other == run) {
+            Some((_, Some(address))) => format!(
+                "<a href=\"{}\">{}</a>",
+                escaped(address),
+                escaped(short_name(run))
+            ),
+            _ => escaped(short_name(run)),
+        };
         let mut rows = String::new();
         for row in &self.rows {
             let mut cells =
@@ -440,7 +439,7 @@ impl<'r> JobTestTable<'r> {
             self.rows
                 .iter()
                 .flat_map(|row| &row.now.runs)
-                .all(|own| own.report != run.report)
+                .all(|own| **own != ***run)
         });
         let others = Vec::from_iter(others.copied().map(link)).join(", ");
         let mut assumed = String::new();
@@ -465,7 +464,7 @@ impl<'r> JobTestTable<'r> {
 }
 
 /// Returns what the user has accepted, and what was left out after that.
-fn accepted<'r>(outcomes: &'r JobOutcomes, reports: &[&'r FullReport]) -> Vec<&'r RunFinding> {
+fn accepted<'r>(outcomes: &'r JobOutcomes, reports: &[&'r Report]) -> Vec<&'r RunFinding> {
     let of_runs = reports.iter().flat_map(|run| &run.findings);
     let mut all = Vec::from_iter(outcomes.findings().chain(of_runs));
     all.retain(|found| {

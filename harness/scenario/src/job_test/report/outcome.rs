@@ -11,7 +11,7 @@ use super::trial::{Evidence, Trial};
 use crate::accept::Criteria;
 use crate::job::JobTestMode;
 use crate::job::adapt::{JobDiff, UntestedChange};
-use crate::report::{FullReport, Verdict};
+use crate::report::{Report, Verdict};
 
 /// The worst of several results counts, in this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
@@ -234,7 +234,7 @@ impl JobOutcomes {
         self.entry(job).before = rejection.map_or(not_run, Trial::rejected);
     }
 
-    pub fn record(&mut self, run: &FullReport) {
+    pub fn record(&mut self, run: &Report) {
         self.record_old_start(run);
         if self.jobs.is_empty() {
             return;
@@ -261,7 +261,7 @@ impl JobOutcomes {
     }
 
     /// Keeps what the first start shows about the jobs as they were before the change.
-    pub fn record_old_start(&mut self, run: &FullReport) {
+    pub fn record_old_start(&mut self, run: &Report) {
         if !run.starts_jobs() {
             return;
         }
@@ -347,7 +347,7 @@ impl JobOutcomes {
 
     /// Returns the result of a command that has these jobs and these runs. `job test` is asked for jobs, and has only
     /// nothing to do if `--since` leaves none. The other commands are asked for runs.
-    pub fn verdict(&self, reports: &[FullReport]) -> Verdict {
+    pub fn verdict(&self, reports: &[Report]) -> Verdict {
         let of_jobs = self
             .jobs
             .iter()
@@ -355,7 +355,7 @@ impl JobOutcomes {
         if self.mode == JobTestMode::JobTest {
             Verdict::combine(of_jobs.chain([Verdict::Passed]))
         } else {
-            Verdict::combine(of_jobs.chain(reports.iter().filter_map(FullReport::counts_as)))
+            Verdict::combine(of_jobs.chain(reports.iter().filter_map(Report::counts_as)))
         }
     }
 

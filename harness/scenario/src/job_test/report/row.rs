@@ -7,7 +7,7 @@ use super::outcome::{ChangeSinceCommit, JobOutcome, JobResult};
 use super::trial::Evidence;
 use crate::accept::{Acceptance, ConcernKind};
 use crate::plural::counted;
-use crate::report::FullReport;
+use crate::report::Report;
 use crate::report::text::{accepted_entries, details_of_job};
 
 impl JobOutcome {
@@ -216,7 +216,7 @@ pub(super) fn names(jobs: &[&JobOutcome]) -> String {
     Vec::from_iter(jobs.iter().map(|outcome| format!("`{}`", outcome.job))).join(", ")
 }
 
-pub(super) fn short_name(run: &FullReport) -> &str {
+pub(super) fn short_name(run: &Report) -> &str {
     let name = &run.scenario;
     ["job-", "node-", "leader-"]
         .iter()

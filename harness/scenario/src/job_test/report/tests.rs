@@ -10,13 +10,8 @@ use crate::report::{Report, index_page, markdown_summary};
 use crate::scenario::{JOB_START, Scenario};
 use Verdict::{Failed, Inconclusive, Passed};
 
-fn run(job: &str, scenario: &str, verdict: Verdict, findings: Vec<RunFinding>) -> FullReport {
-    let mut report = FullReport::from(Report::not_started(
-        &Scenario::new(scenario, ""),
-        1,
-        "",
-        None,
-    ));
+fn run(job: &str, scenario: &str, verdict: Verdict, findings: Vec<RunFinding>) -> Report {
+    let mut report = Report::not_started(&Scenario::new(scenario, ""), 1, "", None);
     (report.verdict, report.reason, report.not_run) = (verdict, None, false);
     report.findings = vec![RunFindingKind::Jobs.listing(&[job.to_owned()])];
     for finding in findings {
@@ -57,7 +52,7 @@ fn record_tasks(observed: &mut ObservedJob, ending: &str) {
 }
 
 /// Returns the runs of the job `web`, if it ends in this way.
-fn runs(ending: &str) -> Vec<FullReport> {
+fn runs(ending: &str) -> Vec<Report> {
     let cause = RunFindingKind::Cause.with("why").at("web.hcl:3");
     let start = |verdict, findings| vec![run("web", JOB_START, verdict, findings)];
     let rollout = |findings| {
@@ -296,7 +291,7 @@ fn each_result_is_the_same_in_all_outputs_alone_and_beside_a_healthy_job() {
     }
 }
 
-fn assert_outputs(jobs: &JobOutcomes, reports: &[FullReport], expected: Expected, case: &str) {
+fn assert_outputs(jobs: &JobOutcomes, reports: &[Report], expected: Expected, case: &str) {
     let Expected(result, headline, level, verdicts) = expected;
     let verdict = verdicts[usize::from(jobs.of_changes.fails_on_untested)];
     assert_eq!(jobs.verdict(&[]), verdict, "{case}");

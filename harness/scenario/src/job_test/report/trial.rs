@@ -10,7 +10,7 @@ use crate::job::adapt::{JobCoverage, STAND_INS};
 use crate::job::observed::{JobSymptom, ObservedJob, signature};
 use crate::job::stage::{JobStages, TaskStage};
 use crate::job_test::diagnosis::reporting::attach_entry;
-use crate::report::{FullReport, Verdict, assumptions};
+use crate::report::{Report, Verdict, assumptions};
 use crate::scenario::JOB_START;
 
 /// Of several runs, the first one with the highest of these decides.
@@ -41,7 +41,7 @@ pub(super) struct Trial {
     /// Why it has not passed, if that is known.
     pub(super) reason: Option<RunFinding>,
     /// The runs that it has passed, or else the one that it has not.
-    pub(super) runs: Vec<Arc<FullReport>>,
+    pub(super) runs: Vec<Arc<Report>>,
     /// What these runs have found about it.
     pub(super) findings: Vec<RunFinding>,
     pub(super) observed: ObservedJob,
@@ -88,7 +88,7 @@ impl Trial {
     }
 
     /// Returns what one run shows; `None` if it is not about this job.
-    pub(super) fn of(job: &str, run: &Arc<FullReport>) -> Option<Self> {
+    pub(super) fn of(job: &str, run: &Arc<Report>) -> Option<Self> {
         let is_skipped = !run.not_run && run.verdict == Verdict::Skipped;
         if is_skipped || !run.jobs().contains(&job) && run.cause_in(job).is_none() {
             return None;

@@ -7,9 +7,9 @@ use rehearse_nomad::spec::Role;
 use super::tables::{code, enclosed};
 use super::{escaped_with_code, format_ms};
 use crate::plural::counted;
-use crate::report::FullReport;
+use crate::report::Report;
 
-pub(super) fn head(report: &FullReport) -> String {
+pub(super) fn head(report: &Report) -> String {
     let mut html = format!(
         "<header class=\"hero {verdict}\">\n<p class=\"verdict\">{word}</p>\n<h1>{}</h1>\n\
          <p class=\"lead\">{}</p>\n",
@@ -81,7 +81,7 @@ fn labelled(class: &str, label: &str, text: &str) -> String {
 }
 
 /// Returns the lines of the job's file that the reason names, and what was seen of the instance.
-fn details_of_cause(report: &FullReport) -> String {
+fn details_of_cause(report: &Report) -> String {
     let mut lines = Vec::new();
     for line in report.all(RunFindingKind::Line) {
         let text = if line.text.is_empty() {
@@ -104,7 +104,7 @@ fn details_of_cause(report: &FullReport) -> String {
 }
 
 /// Returns warnings about simulated and emulated agents.
-pub(super) fn banners(report: &FullReport) -> String {
+pub(super) fn banners(report: &Report) -> String {
     let mut html = String::new();
     if report.engine.simulated {
         html.push_str(
@@ -120,7 +120,7 @@ pub(super) fn banners(report: &FullReport) -> String {
     html
 }
 
-fn facts(report: &FullReport) -> Vec<(&'static str, String)> {
+fn facts(report: &Report) -> Vec<(&'static str, String)> {
     let [servers, clients] = [Role::Server, Role::Client]
         .map(|role| counted(report.agents_of(role).count(), &role.to_string()));
     let mut facts = vec![("Engine", report.engine_label.clone())];

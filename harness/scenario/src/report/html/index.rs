@@ -8,7 +8,7 @@ use rehearse_nomad::finding::RunFindingKind;
 use super::tables::{list, section};
 use super::{escaped_with_code, format_ms, page};
 use crate::report::text::accepted_entries;
-use crate::report::{FullReport, Verdict, distinct, outages, verdict_counts};
+use crate::report::{Report, Verdict, distinct, outages, verdict_counts};
 
 /// The result of `job test`, which the page shows in place of the list of runs.
 pub struct JobTableHtml {
@@ -22,7 +22,7 @@ pub struct JobTableHtml {
 /// Returns a page for several runs, each with the address of its own page if it has one. `verdict` is
 /// the result of the command.
 pub fn index_page(
-    runs: &[(&FullReport, Option<String>)],
+    runs: &[(&Report, Option<String>)],
     jobs: Option<&JobTableHtml>,
     verdict: Verdict,
 ) -> String {
@@ -79,7 +79,7 @@ pub fn index_page(
 }
 
 /// Lists what has happened to other people's jobs, because a run that has passed may have cost them something.
-fn other_jobs<'r>(reports: impl Iterator<Item = &'r FullReport>) -> String {
+fn other_jobs<'r>(reports: impl Iterator<Item = &'r Report>) -> String {
     let mut items = Vec::new();
     for report in reports {
         // The first one only counts the others.
@@ -91,7 +91,7 @@ fn other_jobs<'r>(reports: impl Iterator<Item = &'r FullReport>) -> String {
     section("Other people's jobs", &list(items))
 }
 
-fn card(report: &FullReport, address: Option<&str>) -> String {
+fn card(report: &Report, address: Option<&str>) -> String {
     let (tag, link) = match address {
         Some(address) => ("a", format!(" href=\"{}\"", escaped(address))),
         None => ("div", String::new()),

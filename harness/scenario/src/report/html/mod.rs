@@ -16,18 +16,18 @@ use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::timeline::Timeline;
 
 use super::allocations::ReportedAllocation;
-use super::{FullReport, scheduler};
+use super::{Report, scheduler};
 
 pub use index::{JobTableHtml, index_page};
 pub(crate) use page::{escaped_with_code, format_ms, page};
 
 /// Returns the page of one run.
-pub fn run_page(report: &FullReport, timeline: &Timeline) -> String {
+pub fn run_page(report: &Report, timeline: &Timeline) -> String {
     with_evidence(report, timeline, &[], &[])
 }
 
 pub(crate) fn with_evidence(
-    report: &FullReport,
+    report: &Report,
     timeline: &Timeline,
     all: &[ReportedAllocation],
     logs: &[(AgentName, String)],

@@ -10,7 +10,7 @@ use semver::Version;
 use super::{escaped_with_code, format_ms};
 use crate::report::text::MINOR;
 use crate::report::windows::leaderless;
-use crate::report::{FullReport, Report, ranges};
+use crate::report::{Report, ranges};
 
 /// More events than this would make the page slow. `timeline.json` contains all of them.
 const MOST_EVENTS: usize = 2_000;
@@ -71,7 +71,7 @@ pub(super) fn deployments(timeline: &Timeline) -> String {
     table_section("Deployments", &["at", "deployment"], &rows)
 }
 
-pub(super) fn notes(report: &FullReport) -> String {
+pub(super) fn notes(report: &Report) -> String {
     // The others are in the head of the page.
     let notes = report.notes_of(&[&MINOR[..], &[finding::RunFindingKind::Changed]].concat());
     let mut items = Vec::from_iter(notes.iter().map(|note| escaped_with_code(note)));

@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use super::*;
 use crate::report::allocations::{ReportedTask, ReportedTaskEvent, STARTED};
-use crate::report::tests::{to_html, to_index};
+use crate::report::tests::to_index;
 use crate::report::{Configuration, Report, SCHEMA, Verdict};
 
 /// A browser would run or load this if it were not escaped.
@@ -46,7 +46,7 @@ fn configured() -> Report {
 
 #[test]
 fn the_page_shows_the_configuration_of_the_agents() {
-    let html = to_html(&configured(), &timeline());
+    let html = run_page(&configured(), &timeline());
     for part in [
         "Configuration of the agents",
         "<th>server-1..2</th>",
@@ -56,7 +56,7 @@ fn the_page_shows_the_configuration_of_the_agents() {
     ] {
         assert!(html.contains(part), "{part}");
     }
-    assert!(!to_html(&report(), &timeline()).contains("Configuration of the agents"));
+    assert!(!run_page(&report(), &timeline()).contains("Configuration of the agents"));
     let json = crate::report::to_json(&configured());
     assert_eq!(
         crate::report::schema::schema_errors(&json, "result"),
@@ -137,14 +137,14 @@ fn malicious_texts_are_escaped() {
         report.scenario.contains("<script"),
         "the check checks nothing"
     );
-    assert_harmless(&to_html(&report, &timeline));
+    assert_harmless(&run_page(&report, &timeline));
     let runs = [(&report, Some(EVIL.to_owned()))];
     assert_harmless(&to_index(&runs));
 }
 
 #[test]
 fn the_page_needs_no_other_files() {
-    let html = to_html(&report(), &timeline());
+    let html = run_page(&report(), &timeline());
     assert_harmless(&html);
     assert!(html.contains("default-src 'none'"));
     for part in [
@@ -162,25 +162,25 @@ fn the_page_needs_no_other_files() {
 #[test]
 fn a_simulated_run_says_so_and_one_of_nomad_does_not() {
     let mut report = report();
-    assert!(to_html(&report, &timeline()).contains("<strong>SIMULATED</strong>"));
+    assert!(run_page(&report, &timeline()).contains("<strong>SIMULATED</strong>"));
     assert!(to_index(&[(&report, None)]).contains("<strong>SIMULATED</strong>"));
     report.engine.simulated = false;
-    assert!(!to_html(&report, &timeline()).contains("<strong>SIMULATED</strong>"));
+    assert!(!run_page(&report, &timeline()).contains("<strong>SIMULATED</strong>"));
 }
 
 #[test]
 fn an_emulated_run_says_so() {
     let mut report = report();
-    assert!(!to_html(&report, &timeline()).contains("EMULATED</strong>"));
+    assert!(!run_page(&report, &timeline()).contains("EMULATED</strong>"));
     report.agents[0].emulated = true;
-    let html = to_html(&report, &timeline());
+    let html = run_page(&report, &timeline());
     assert!(html.contains("<strong>EMULATED</strong>"));
     assert!(html.contains("(emulated)"), "the architecture says it too");
 }
 
 #[test]
 fn the_timeline_shows_faults_and_leaders() {
-    let html = to_html(&report(), &timeline());
+    let html = run_page(&report(), &timeline());
     assert!(
         html.contains("class=\"band fault\""),
         "faults run through all lanes"
@@ -220,7 +220,7 @@ fn healthy_allocation() -> ReportedAllocation {
 
 #[test]
 fn the_reason_is_followed_by_the_timeline_and_the_steps() {
-    let mut report = FullReport::from(report());
+    let mut report = report();
     report.reason = Some("3 requests failed".to_owned());
     report.steps[15].verdict = Verdict::Failed;
     report.failed_step_location = Some(FileLocation {
@@ -262,7 +262,7 @@ fn the_reason_is_followed_by_the_timeline_and_the_steps() {
 
 #[test]
 fn the_legend_has_only_what_the_timeline_shows() {
-    let report = FullReport::from(report());
+    let report = report();
     let legend_with = |allocations: &[ReportedAllocation]| {
         let html = with_evidence(&report, &timeline(), allocations, &[]);
         let legend = between(&html, "<p class=\"legend\">", "</p>").concat();
@@ -300,7 +300,7 @@ fn failed_requests_have_one_count_and_latencies_are_those_of_successful_ones() {
     timeline.series.truncate(1);
     timeline.series[0].slices[0].failed = 264 + 21;
 
-    let html = to_html(&report, &timeline);
+    let html = run_page(&report, &timeline);
 
     let texts = between(&html, ">", "<").join("");
     assert!(texts.contains("requests_lost264"), "{texts}");
@@ -315,7 +315,7 @@ fn only_a_run_on_nomad_has_the_advisories_of_its_version() {
         let mut report = report();
         report.engine.version = version.to_owned();
         report.engine.simulated = simulated;
-        to_html(&report, &timeline())
+        run_page(&report, &timeline())
     };
     let html = page_of("1.11.3", false);
     for part in [
@@ -339,14 +339,14 @@ fn a_report_without_a_timeline_also_gets_a_page() {
         ..report()
     };
     assert_eq!(bare.schema, SCHEMA);
-    let html = to_html(&bare, &Timeline::default());
+    let html = run_page(&bare, &Timeline::default());
     assert_harmless(&html);
     assert!(!html.contains("<h2>Timeline</h2>"));
 }
 
 #[test]
 fn the_first_page_shows_what_other_jobs_have_lost() {
-    let mut full = crate::report::FullReport::from(report());
+    let mut full = report();
     full.findings
         .push(RunFindingKind::OtherJobs.with("1 of 2 lost an allocation"));
     assert!(!index::index_page(&[(&full, None)], None, full.verdict).contains("Other people"));

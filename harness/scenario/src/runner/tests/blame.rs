@@ -203,7 +203,7 @@ async fn a_fault_without_effect_makes_the_run_inconclusive() {
                 ..Defects::default()
             })
             .await;
-            let report = run(&scenario(steps), &target, Options::with_seed(1)).await;
+            let report = run(&scenario(steps), &target, RunRequest::with_seed(1)).await;
             assert_eq!(report.verdict, Verdict::Inconclusive, "{fault}: {report:?}");
             let reason = report.reason.unwrap();
             assert!(
@@ -222,7 +222,7 @@ async fn an_effect_counts_even_if_it_takes_long_to_look_at_it() {
     })
     .await;
     let steps = vec![inject(Fault::Detach, 2)];
-    let report = run(&scenario(steps), &target, Options::with_seed(1)).await;
+    let report = run(&scenario(steps), &target, RunRequest::with_seed(1)).await;
     assert_eq!(report.verdict, Verdict::Passed, "{report:?}");
 }
 
@@ -255,7 +255,7 @@ async fn a_busy_machine_changes_only_the_verdicts_that_it_can_explain() {
             HostProblems::busy(),
             &scenario(vec![step]),
             &target,
-            Options::with_seed(1),
+            RunRequest::with_seed(1),
         )
         .await;
         assert_eq!(report.verdict, verdict, "{report:?}");
@@ -290,9 +290,9 @@ async fn a_busy_machine_gets_more_patience_but_never_passes_a_limit_that_it_has_
     let runs = cases.map(|(load, limit, verdict)| async move {
         let target = fake(Defects::default()).await;
         let cluster = target.cluster.clone();
-        let mut options = Options::with_seed(1);
+        let mut request = RunRequest::with_seed(1);
         // The server recovers only when the time is over.
-        options.listener = Some(Box::new(move |event| match event.kind {
+        request.listener = Some(Box::new(move |event| match event.kind {
             TimelineEventKind::StepStarted => {
                 lock(&cluster).unaware = Some(AgentName::new(Role::Server, 3))
             }
@@ -302,7 +302,7 @@ async fn a_busy_machine_gets_more_patience_but_never_passes_a_limit_that_it_has_
             _ => {}
         }));
         let all_vote = scenario(vec![wait_for(Condition::Voters { healthy: None }, limit)]);
-        let report = run_under(load, &all_vote, &target, options).await;
+        let report = run_under(load, &all_vote, &target, request).await;
         assert_eq!(report.verdict, verdict, "{limit:?}: {report:?}");
     });
     futures::future::join_all(runs).await;
@@ -364,8 +364,8 @@ async fn a_panic_of_a_native_agent_fails_the_run_and_is_quoted_without_its_reque
             code: 2,
             oom_killed: false,
         };
-        let options = set_client_2_state(&target, ended);
-        let report = run(&scenario(vec![hold(PATIENCE)]), &target, options).await;
+        let request = set_client_2_state(&target, ended);
+        let report = run(&scenario(vec![hold(PATIENCE)]), &target, request).await;
         assert_eq!(report.verdict, verdict, "{report:?}");
         assert!(!format!("{report:?}").contains("0x3e"), "{report:?}");
     }

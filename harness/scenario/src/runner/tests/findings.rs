@@ -15,7 +15,7 @@ fn assumption() -> RunFinding {
     finding.with_remedy(". ", "Add `hunter22`").of_job("web")
 }
 
-async fn run_knowing(findings: Vec<RunFinding>, secrets: &[&str]) -> FullReport {
+async fn run_knowing(findings: Vec<RunFinding>, secrets: &[&str]) -> Report {
     let target = FakeTarget::start(OUTAGE, Default::default()).await;
     let mut request = RunRequest {
         findings,
@@ -25,7 +25,7 @@ async fn run_knowing(findings: Vec<RunFinding>, secrets: &[&str]) -> FullReport 
     for secret in secrets {
         request.secrets.add(secret);
     }
-    run_with(&Scenario::new("findings", ""), &target, request).await
+    crate::runner::run(&Scenario::new("findings", ""), &target, request).await
 }
 
 #[tokio::test]
@@ -41,7 +41,7 @@ async fn hiding_secrets_changes_only_the_texts_of_findings() {
     let text = to_json(&run_knowing(findings, &["assumed", "hunter22"]).await);
     assert!(!text.contains("hunter22"), "{text}");
     assert_eq!(schema_errors(&text, "result"), [""; 0]);
-    let stored: FullReport = serde_json::from_str(&text).unwrap();
+    let stored: Report = serde_json::from_str(&text).unwrap();
     let assumed = stored.all(RunFindingKind::Assumed).next().unwrap();
     assert_eq!(
         json!(assumed.places),
@@ -60,7 +60,7 @@ async fn hiding_secrets_changes_only_the_texts_of_findings() {
 async fn a_text_that_looks_like_an_assumption_is_none() {
     let note = RunFindingKind::Note.with("assumed: a task has printed this");
     let text = to_json(&run_knowing(vec![note], &[]).await);
-    let stored: FullReport = serde_json::from_str(&text).unwrap();
+    let stored: Report = serde_json::from_str(&text).unwrap();
     assert_eq!(stored.all(RunFindingKind::Assumed).count(), 0);
 }
 
@@ -73,7 +73,9 @@ async fn a_report_without_findings_is_read_from_its_notes() {
         RunFindingKind::OnlyChecks.with("only health checks were asked (add `--request URL`)"),
     ];
     let new = run_knowing(findings, &[]).await;
-    let old: FullReport = serde_json::from_str(&to_json(&new.report)).unwrap();
+    let mut stored = json!(new);
+    stored.as_object_mut().unwrap().remove("findings").unwrap();
+    let old: Report = serde_json::from_value(stored).unwrap();
     assert_eq!(old.findings[1].subjects, new.findings[0].subjects);
     assert_eq!(old.findings[2..], new.findings[1..4]);
     assert_eq!(

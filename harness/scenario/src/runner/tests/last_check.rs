@@ -40,7 +40,7 @@ async fn run_last(target: &FakeTarget, steps: Vec<Step>, limit: u64) -> Report {
         is_last_on_cluster: true,
         ..request(limit)
     };
-    run_with(&scenario(steps), target, request).await.report
+    crate::runner::run(&scenario(steps), target, request).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -124,7 +124,7 @@ async fn a_run_that_ends_without_a_majority_says_what_was_not_tested() {
     let steps = vec![restart(2), inject(Fault::Kill, 1), inject(Fault::Kill, 3)];
     let report = run_last(&target, steps, PATIENCE).await;
     assert_eq!(report.verdict, Verdict::Passed, "{report:?}");
-    assert!(report.notes.concat().contains("not tested"), "{report:?}");
+    assert!(report.notes().concat().contains("not tested"), "{report:?}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -153,9 +153,9 @@ async fn a_cluster_whose_leader_was_cut_off_is_not_used_again() {
         (vec![inject(Fault::Kill, 1)], true),
     ] {
         let target = fake(Defects::default()).await;
-        let report = run_with(&scenario(steps), &target, request(PATIENCE)).await;
-        assert_eq!(report.verdict, Verdict::Passed, "{:?}", report.report);
-        assert_eq!(report.cluster_fit, is_fit, "{:?}", report.report);
+        let report = crate::runner::run(&scenario(steps), &target, request(PATIENCE)).await;
+        assert_eq!(report.verdict, Verdict::Passed, "{:?}", report);
+        assert_eq!(report.cluster_fit, is_fit, "{:?}", report);
     }
 }
 

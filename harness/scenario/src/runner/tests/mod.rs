@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use rehearse_nomad::finding::RunFindingKind;
 use rehearse_nomad::interrupt::Interrupt;
 use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_nomad::target::{AgentState, Capability};
@@ -105,24 +106,23 @@ async fn fake(defects: Defects) -> FakeTarget {
 }
 
 /// Runs a scenario as on a calm machine, whatever else this one is doing.
-async fn run(scenario: &Scenario, target: &dyn Target, options: Options) -> Report {
-    run_under(HostProblems::calm(), scenario, target, options).await
+async fn run(scenario: &Scenario, target: &dyn Target, request: RunRequest) -> Report {
+    run_under(HostProblems::calm(), scenario, target, request).await
 }
 
 async fn run_under(
     load: HostProblems,
     scenario: &Scenario,
     target: &dyn Target,
-    options: Options,
+    mut request: RunRequest,
 ) -> Report {
-    let mut request = RunRequest::from(options);
     request.test.load = Some(load);
     request.test.effect_within = Some(crate::fake::EFFECT_WITHIN);
-    run_with(scenario, target, request).await.report
+    crate::runner::run(scenario, target, request).await
 }
 
 async fn run_on(target: &FakeTarget, steps: Vec<Step>) -> Report {
-    run(&scenario(steps), target, Options::with_seed(1)).await
+    run(&scenario(steps), target, RunRequest::with_seed(1)).await
 }
 
 /// Returns a folder for a run, and the temporary folder that contains it.
@@ -165,7 +165,7 @@ async fn a_replaced_job_is_restored_after_the_run() {
     let job = api.job("whoami").await.unwrap();
     assert_eq!(job.task_groups[0].name, "mine");
     let note = "`whoami` existed before the run: registered it again as it was";
-    assert_eq!(report.notes, [note]);
+    assert_eq!(report.notes(), [note]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -180,7 +180,7 @@ async fn a_job_that_may_not_be_replaced_is_left_alone() {
         replaceable_jobs: Some(vec!["another".to_owned()]),
         ..RunRequest::default()
     };
-    let report = run_with(&scenario(vec![submit()]), &target, request).await;
+    let report = crate::runner::run(&scenario(vec![submit()]), &target, request).await;
     assert!(reason(&report).contains("left alone"), "{report:?}");
     assert_eq!(api.job("whoami").await.unwrap(), before);
 }
@@ -191,20 +191,20 @@ async fn no_file_of_a_run_contains_a_secret() {
     target.log = Some("cannot log in with OpenSesame42\n".to_owned());
     let (_parent, folder) = own_folder();
     let path = folder.path().to_owned();
-    let options = Options {
+    let request = RunRequest {
         folder: Some(
             folder.with_repeat_command("rehearse run --check 'echo OpenSesame42'".to_owned()),
         ),
-        notes: vec!["a note on OpenSesame42".to_owned()],
-        ..Options::with_seed(1)
+        findings: vec![RunFindingKind::Note.with("a note on OpenSesame42")],
+        ..RunRequest::with_seed(1)
     };
     let mut request = RunRequest {
         command_variables: Some([].into()),
-        ..options.into()
+        ..request
     };
     request.secrets.add("OpenSesame42");
     let check = Step::check("echo OpenSesame42; false", crate::step::CheckPhase::Before);
-    let _report = run_with(&scenario(vec![check]), &target, request).await;
+    let _report = crate::runner::run(&scenario(vec![check]), &target, request).await;
     for file in ["result.json", "timeline.json", PAGE, "server-1.log"] {
         let text = std::fs::read_to_string(path.join(file)).unwrap();
         assert!(
@@ -246,8 +246,8 @@ async fn an_unexpectedly_dead_agent_is_inconclusive() {
         code: 137,
         oom_killed: true,
     };
-    let options = set_client_2_state(&target, oom);
-    let report = run(&scenario(vec![hold(60_000)]), &target, options).await;
+    let request = set_client_2_state(&target, oom);
+    let report = run(&scenario(vec![hold(60_000)]), &target, request).await;
     assert_eq!(report.verdict, Verdict::Inconclusive);
     assert!(
         reason(&report).contains("`client-2` was killed by the kernel (out of memory)"),
@@ -259,8 +259,8 @@ async fn an_unexpectedly_dead_agent_is_inconclusive() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_failure_after_an_agent_died_is_inconclusive() {
     let target = fake(Defects::default()).await;
-    let options = set_client_2_state(&target, AgentState::Gone);
-    let report = run(&scenario(vec![impossible()]), &target, options).await;
+    let request = set_client_2_state(&target, AgentState::Gone);
+    let report = run(&scenario(vec![impossible()]), &target, request).await;
     assert_eq!(report.verdict, Verdict::Inconclusive, "{report:?}");
 }
 
@@ -328,10 +328,10 @@ async fn a_hanging_agent_makes_a_failure_inconclusive_only_if_it_is_emulated() {
             target.emulate();
         }
         let cluster = target.cluster.clone();
-        let options = on_event(TimelineEventKind::StepStarted, move || {
+        let request = on_event(TimelineEventKind::StepStarted, move || {
             lock(&cluster).hanging = Some(AgentName::new(Role::Client, 2));
         });
-        let report = run(&scenario(vec![impossible()]), &target, options).await;
+        let report = run(&scenario(vec![impossible()]), &target, request).await;
         if emulated {
             assert_eq!(report.verdict, Verdict::Inconclusive, "{report:?}");
             let hangs = "emulated `client-2` (s390x) is running but does not respond";
@@ -354,8 +354,8 @@ async fn a_missing_emulator_is_reported_for_a_dead_emulated_agent() {
             code: 255,
             oom_killed: false,
         };
-        let options = set_client_2_state(&target, ended);
-        let report = run(&scenario(vec![hold(PATIENCE)]), &target, options).await;
+        let request = set_client_2_state(&target, ended);
+        let report = run(&scenario(vec![hold(PATIENCE)]), &target, request).await;
         assert_eq!(report.verdict, Verdict::Inconclusive, "{report:?}");
         let expected = if emulated {
             "`client-2` on s390x (emulated) exited with code 255 (its emulator did \
@@ -368,7 +368,7 @@ async fn a_missing_emulator_is_reported_for_a_dead_emulated_agent() {
 }
 
 /// Changes the state of a client during the first step.
-fn set_client_2_state(target: &FakeTarget, state: AgentState) -> Options {
+fn set_client_2_state(target: &FakeTarget, state: AgentState) -> RunRequest {
     let cluster = target.cluster.clone();
     on_event(TimelineEventKind::StepStarted, move || {
         let client = AgentName::new(Role::Client, 2);
@@ -377,14 +377,14 @@ fn set_client_2_state(target: &FakeTarget, state: AgentState) -> Options {
 }
 
 /// Calls a function for every event of a kind.
-fn on_event(kind: TimelineEventKind, what: impl Fn() + Send + Sync + 'static) -> Options {
-    Options {
+fn on_event(kind: TimelineEventKind, what: impl Fn() + Send + Sync + 'static) -> RunRequest {
+    RunRequest {
         listener: Some(Box::new(move |event| {
             if event.kind == kind {
                 what();
             }
         })),
-        ..Options::with_seed(1)
+        ..RunRequest::with_seed(1)
     }
 }
 
@@ -392,12 +392,12 @@ fn on_event(kind: TimelineEventKind, what: impl Fn() + Send + Sync + 'static) ->
 async fn an_interrupted_run_is_healed_and_inconclusive() {
     let target = fake(Defects::default()).await;
     let (interrupter, interrupt) = Interrupt::new();
-    let options = Options {
+    let request = RunRequest {
         interrupt,
         ..on_event(TimelineEventKind::Injected, move || interrupter.interrupt())
     };
     let script = scenario(vec![inject(Fault::Kill, 2), hold(60_000)]);
-    let report = run(&script, &target, options).await;
+    let report = run(&script, &target, request).await;
     assert_eq!(report.verdict, Verdict::Inconclusive);
     assert_eq!(reason(&report), "interrupted");
     assert_eq!(target.calls(), ["kill server-2", "start server-2"]);
@@ -467,7 +467,7 @@ async fn remaining_effects_of_a_fault_make_the_cluster_unfit() {
         let report = run_on(&target, vec![inject(Fault::Isolate, 2)]).await;
         assert_eq!(report.cluster_fit, !residue);
         let is_reported = report
-            .notes
+            .notes()
             .iter()
             .any(|n| n.contains("`blackhole 10.0.0.0/24` is new"));
         assert_eq!(is_reported, residue, "{report:?}");
@@ -524,10 +524,10 @@ async fn a_cluster_that_elects_no_leader_fails() {
     ];
     // The health check at the end needs a leader. Without one, it would wait for a whole minute.
     let cluster = target.cluster.clone();
-    let options = on_event(TimelineEventKind::StepFailed, move || {
+    let request = on_event(TimelineEventKind::StepFailed, move || {
         lock(&cluster).leader = Some(AgentName::new(Role::Server, 2));
     });
-    let report = run(&scenario(steps), &target, options).await;
+    let report = run(&scenario(steps), &target, request).await;
     assert_eq!(report.verdict, Verdict::Failed, "{report:?}");
     assert!(reason(&report).contains("no server became leader after `server-1`"));
 }
@@ -547,14 +547,14 @@ async fn after_a_failure_faults_are_healed_before_workloads_read_back() {
         Step::StopAll,
     ];
     let cluster = target.cluster.clone();
-    let options = on_event(TimelineEventKind::Healed, move || {
+    let request = on_event(TimelineEventKind::Healed, move || {
         lock(&cluster).leader = Some(AgentName::new(Role::Server, 2));
     });
-    let report = run(&scenario(steps), &target, options).await;
+    let report = run(&scenario(steps), &target, request).await;
     assert_eq!(report.verdict, Verdict::Failed, "{report:?}");
     // Without a leader, each attempt to read the data back would take 15 s and fail.
     let unread = |note: &String| note.contains("reading back");
-    assert!(!report.notes.iter().any(unread), "{report:?}");
+    assert!(!report.notes().iter().any(unread), "{report:?}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -576,10 +576,10 @@ async fn write_with_a_refused_token(accepts_at: TimelineEventKind) -> Report {
     let target = fake(Defects::default()).await;
     let cluster = target.cluster.clone();
     lock(&cluster).just_started = Some((AgentName::new(Role::Server, 2), "jobs"));
-    let options = on_event(accepts_at, move || lock(&cluster).just_started = None);
+    let request = on_event(accepts_at, move || lock(&cluster).just_started = None);
     let writer = Workload::Writer { rate: 50 };
     let steps = vec![start(writer), more("writes", 40), Step::StopAll];
-    run(&scenario(steps), &target, options).await
+    run(&scenario(steps), &target, request).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -615,7 +615,7 @@ async fn a_lost_acknowledged_write_fails_the_run() {
         HostProblems::busy(),
         &script,
         &target,
-        Options::with_seed(1),
+        RunRequest::with_seed(1),
     )
     .await;
     let failed = report.steps.last().expect("it has run");
@@ -634,7 +634,10 @@ async fn a_lost_write_is_reported_before_a_timeout() {
     let report = run_on(&target, steps).await;
     assert_eq!(report.verdict, Verdict::Failed, "{report:?}");
     assert!(!reason(&report).contains("not within"), "{report:?}");
-    let late = report.notes.iter().any(|note| note.contains("not within"));
+    let late = report
+        .notes()
+        .iter()
+        .any(|note| note.contains("not within"));
     assert!(late, "{report:?}");
 }
 
@@ -717,10 +720,10 @@ async fn a_request_lost_at_a_stopping_instance_is_lost_until_that_is_accepted() 
         request.test.load = Some(HostProblems::default());
         request.criteria.accepted = accepted;
 
-        let report = run_with(&scenario, &target, request).await;
+        let report = crate::runner::run(&scenario, &target, request).await;
         assert_eq!(report.verdict, verdict, "{report:?}");
         assert!(measured(&report, "requests_lost") >= 1.0, "{report:?}");
-        let notes = report.notes.concat();
+        let notes = report.notes().concat();
         assert!(notes.contains("whoami:lost-requests`"), "{notes}");
     }
 }
@@ -730,11 +733,11 @@ async fn the_run_folder_contains_the_results_but_no_token() {
     let target = fake(Defects::default()).await;
     let (_parent, folder) = own_folder();
     let path = folder.path().to_owned();
-    let options = Options {
+    let request = RunRequest {
         folder: Some(folder),
-        ..Options::with_seed(7)
+        ..RunRequest::with_seed(7)
     };
-    let report = run(&scenario(vec![impossible()]), &target, options).await;
+    let report = run(&scenario(vec![impossible()]), &target, request).await;
     let read = |name: &str| std::fs::read_to_string(path.join(name)).expect("it was written");
     let back: Report = serde_json::from_str(&read("result.json")).expect("our own words");
     assert_eq!(back, report);
@@ -790,11 +793,11 @@ async fn the_timeline_contains_leaders_and_workload_results() {
     let target = fake(Defects::default()).await;
     let (_parent, folder) = own_folder();
     let path = folder.path().join("timeline.json");
-    let options = Options {
+    let request = RunRequest {
         folder: Some(folder),
-        ..Options::with_seed(1)
+        ..RunRequest::with_seed(1)
     };
-    let _report = run(&scenario(writes_over_a_failover()), &target, options).await;
+    let _report = run(&scenario(writes_over_a_failover()), &target, request).await;
     let text = std::fs::read_to_string(path).expect("it was written");
     let timeline: rehearse_nomad::timeline::Timeline =
         serde_json::from_str(&text).expect("our own words");
@@ -822,16 +825,16 @@ async fn a_report_is_written_elsewhere_if_its_folder_fails() {
         std::fs::remove_dir_all(&gone).expect("it is there");
         std::fs::write(&gone, "").expect("the place is free");
     };
-    let options = Options {
+    let request = RunRequest {
         folder: Some(folder),
         ..on_event(TimelineEventKind::StepPassed, block)
     };
-    let report = run(&scenario(vec![hold(10)]), &target, options).await;
+    let report = run(&scenario(vec![hold(10)]), &target, request).await;
     let place = report.evidence.clone().expect("another place took it");
     assert!(!place.starts_with(&path.display().to_string()), "{place}");
     assert!(
         report
-            .notes
+            .notes()
             .iter()
             .any(|note| note.contains("cannot write")),
         "{report:?}"
@@ -860,11 +863,11 @@ async fn after_the_time_limit_steps_up_to_the_last_stop_are_skipped() {
         Step::StopAll,
         hold(1),
     ];
-    let options = Options {
+    let request = RunRequest {
         until: Some(Duration::from_millis(1)),
-        ..Options::with_seed(1)
+        ..RunRequest::with_seed(1)
     };
-    let report = run(&scenario(steps), &target, options).await;
+    let report = run(&scenario(steps), &target, request).await;
     assert_eq!(report.verdict, Verdict::Passed, "{report:?}");
     // The fault is healed according to the schedule. Only then the time limit is applied.
     let ran: Vec<_> = report.steps.iter().map(|step| step.number).collect();

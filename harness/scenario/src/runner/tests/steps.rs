@@ -36,7 +36,7 @@ async fn for_each_runs_its_steps_for_one_agent_after_the_other() {
 async fn a_server_that_knows_no_leader_is_not_a_healthy_voter() {
     let target = fake(Defects::default()).await;
     let cluster = target.cluster.clone();
-    let options = Options {
+    let request = RunRequest {
         listener: Some(Box::new(move |event| {
             let unaware = match event.kind {
                 TimelineEventKind::StepStarted => Some(AgentName::new(Role::Server, 3)),
@@ -45,10 +45,10 @@ async fn a_server_that_knows_no_leader_is_not_a_healthy_voter() {
             };
             lock(&cluster).unaware = unaware;
         })),
-        ..Options::with_seed(1)
+        ..RunRequest::with_seed(1)
     };
     let voters = expect(Condition::Voters { healthy: None }, UNTIL_ANSWERED);
-    let report = run(&scenario(vec![voters]), &target, options).await;
+    let report = run(&scenario(vec![voters]), &target, request).await;
     assert_eq!(report.verdict, Verdict::Failed, "{report:?}");
     let message = reason(&report);
     assert!(message.contains("but"), "{message}");
@@ -63,7 +63,7 @@ async fn only_a_heartbeat_after_the_begin_of_the_step_counts() {
     let target = fake(Defects::default()).await;
     let cluster = target.cluster.clone();
     let (began, mut begins) = tokio::sync::mpsc::unbounded_channel();
-    let options = on_event(TimelineEventKind::StepStarted, move || {
+    let request = on_event(TimelineEventKind::StepStarted, move || {
         began.send(()).unwrap()
     });
     let first = lock(&cluster).last_heartbeat;
@@ -74,7 +74,7 @@ async fn only_a_heartbeat_after_the_begin_of_the_step_counts() {
             lock(&cluster).last_heartbeat = Instant::now();
         }
     });
-    let report = run(&scenario(vec![Step::WaitForHeartbeats]), &target, options).await;
+    let report = run(&scenario(vec![Step::WaitForHeartbeats]), &target, request).await;
     assert_eq!(report.verdict, Verdict::Passed, "{report:?}");
     assert_ne!(
         lock(&target.cluster).last_heartbeat,
@@ -97,16 +97,16 @@ async fn only_throughout_counts_a_client_that_has_sent_no_heartbeat_since_its_fa
     let report = run_on(&fake(Defects::default()).await, vec![cut_off(), watch]).await;
     assert_eq!(report.verdict, Verdict::Passed, "{report:?}");
     let warning = "warning: \"expect 3 nodes ready and eligible\" has passed, but `client-1` has sent no new heartbeat";
-    assert_eq!(report.notes, [warning]);
+    assert_eq!(report.notes(), [warning]);
 
     let target = fake(Defects::default()).await;
     let cluster = target.cluster.clone();
     // From then on, the last heartbeat is always as new as the request for it.
-    let options = on_event(TimelineEventKind::Injected, move || {
+    let request = on_event(TimelineEventKind::Injected, move || {
         lock(&cluster).last_heartbeat = Instant::now() + Duration::from_secs(3600);
     });
     let steps = vec![cut_off(), expect(all_ready(), PATIENCE)];
-    let report = run(&scenario(steps), &target, options).await;
+    let report = run(&scenario(steps), &target, request).await;
     assert_eq!(report.verdict, Verdict::Passed, "{report:?}");
     assert_eq!(report.steps[1].seen, "3 nodes ready");
 }
@@ -134,7 +134,7 @@ async fn a_failed_step_inside_for_each_ends_the_run() {
 async fn a_load_knows_the_instances_when_its_step_has_passed() {
     let target = fake(Defects::default()).await;
     let (cluster, passed) = (target.cluster.clone(), AtomicU32::new(0));
-    let options = on_event(TimelineEventKind::StepPassed, move || {
+    let request = on_event(TimelineEventKind::StepPassed, move || {
         let state = match passed.fetch_add(1, Ordering::Relaxed) {
             1 => AgentState::Gone,
             _ => AgentState::Running,
@@ -145,7 +145,7 @@ async fn a_load_knows_the_instances_when_its_step_has_passed() {
             .for_each(|slot| *slot = state.clone());
     });
     let steps = vec![submit(), start(load()), more("requests", 10), Step::StopAll];
-    let report = run(&scenario(steps), &target, options).await;
+    let report = run(&scenario(steps), &target, request).await;
     assert_eq!(report.verdict, Verdict::Passed, "{report:?}");
     assert!(measured(&report, "requests_answered") > 0.0);
 }
@@ -180,14 +180,14 @@ async fn parallel_runs_all_steps_at_the_same_time() {
 async fn an_interruption_also_ends_nested_steps() {
     let target = fake(Defects::default()).await;
     let (interrupter, interrupt) = Interrupt::new();
-    let options = Options {
+    let request = RunRequest {
         interrupt,
         ..on_event(TimelineEventKind::Injected, move || interrupter.interrupt())
     };
     let script = scenario(vec![Step::Parallel {
         steps: vec![inject(Fault::Kill, 2), hold(60_000)],
     }]);
-    let report = run(&script, &target, options).await;
+    let report = run(&script, &target, request).await;
     assert_eq!(report.verdict, Verdict::Inconclusive);
     assert_eq!(reason(&report), "interrupted");
     assert_eq!(target.calls(), ["kill server-2", "start server-2"]);
@@ -316,7 +316,7 @@ async fn a_scenario_is_skipped_if_nomad_is_too_old() {
     let target = fake(Defects::default()).await;
     let mut script = scenario(vec![hold(1)]);
     script.nomad = Some(">= 1.7".parse().expect("a range of versions"));
-    let report = run(&script, &target, Options::with_seed(1)).await;
+    let report = run(&script, &target, RunRequest::with_seed(1)).await;
     assert_eq!(report.verdict, Verdict::Skipped, "{report:?}");
     assert!(reason(&report).contains("needs Nomad >=1.7"), "{report:?}");
 }
@@ -369,10 +369,10 @@ async fn a_scenario_is_skipped_above_its_highest_time_scale() {
     let mut script = scenario(vec![hold(1)]);
     script.max_time_scale = Some("2".parse().expect("a time scale"));
     target.set_time_scale("2");
-    let report = run(&script, &target, Options::with_seed(1)).await;
+    let report = run(&script, &target, RunRequest::with_seed(1)).await;
     assert_eq!(report.verdict, Verdict::Passed, "{report:?}");
     target.set_time_scale("3");
-    let report = run(&script, &target, Options::with_seed(1)).await;
+    let report = run(&script, &target, RunRequest::with_seed(1)).await;
     assert_eq!(report.verdict, Verdict::Skipped, "{report:?}");
     let message = "runs at time scale 2 at most; cluster `fake` runs at 3";
     assert!(reason(&report).contains(message), "{report:?}");
@@ -382,13 +382,13 @@ async fn a_scenario_is_skipped_above_its_highest_time_scale() {
 async fn notes_of_the_target_and_the_options_are_in_the_report() {
     let mut target = fake(Defects::default()).await;
     target.notes = vec!["not what it stands for".to_owned()];
-    let options = Options {
-        notes: vec!["not as was asked for".to_owned()],
-        ..Options::with_seed(1)
+    let request = RunRequest {
+        findings: vec![RunFindingKind::Note.with("not as was asked for")],
+        ..RunRequest::with_seed(1)
     };
-    let report = run(&scenario(vec![hold(1)]), &target, options).await;
+    let report = run(&scenario(vec![hold(1)]), &target, request).await;
     assert_eq!(
-        report.notes,
+        report.notes(),
         ["not what it stands for", "not as was asked for"]
     );
 }
@@ -402,12 +402,12 @@ async fn an_upgraded_cluster_is_not_used_again() {
             on: AgentSelector::Each,
         }],
     }]);
-    let report = run(&script, &target, Options::with_seed(1)).await;
+    let report = run(&script, &target, RunRequest::with_seed(1)).await;
     assert_eq!(report.verdict, Verdict::Skipped, "{report:?}");
     assert!(reason(&report).contains("--upgrade-to"), "{report:?}");
     assert_eq!(target.calls(), [] as [&str; 0]);
     target.capabilities.insert(Capability::Upgrade);
-    let report = run(&script, &target, Options::with_seed(1)).await;
+    let report = run(&script, &target, RunRequest::with_seed(1)).await;
     assert_eq!(report.verdict, Verdict::Passed, "{report:?}");
     let calls = [
         "stop server-2",
@@ -432,13 +432,13 @@ async fn the_engine_is_restarted_once_and_servers_are_started_first() {
             of: None,
         },
     ]);
-    let report = run(&script, &target, Options::with_seed(1)).await;
+    let report = run(&script, &target, RunRequest::with_seed(1)).await;
     assert_eq!(report.verdict, Verdict::Skipped, "{report:?}");
     let why = reason(&report);
     assert!(why.contains("--restart-engine-with '"), "{why}");
     assert_eq!(target.calls(), [] as [&str; 0]);
     target.capabilities.insert(Capability::RestartEngine);
-    let report = run(&script, &target, Options::with_seed(1)).await;
+    let report = run(&script, &target, RunRequest::with_seed(1)).await;
     assert_eq!(report.verdict, Verdict::Passed, "{report:?}");
     assert_eq!(
         target.calls(),

@@ -20,7 +20,7 @@ use rehearse_nomad::{causes, escape, finding};
 use rehearse_scenario::job::JobTestMode;
 use rehearse_scenario::job_test::report::{JobTestTable, annotations};
 use rehearse_scenario::mutex::lock;
-use rehearse_scenario::report::{self, FullReport, Verdict};
+use rehearse_scenario::report::{self, Report, Verdict};
 use rehearse_scenario::runner::{PROGRESS, SUSPECTED};
 
 use crate::context::Context;
@@ -250,7 +250,7 @@ fn annotate(summary: &RunsSummary) {
 }
 
 /// Leaves out what the start of the cluster has said already, such as the vulnerabilities of its version.
-fn drop_printed_notes(report: &mut FullReport) {
+fn drop_printed_notes(report: &mut Report) {
     report.findings.retain(|found| {
         !matches!(
             found.kind,
@@ -260,7 +260,7 @@ fn drop_printed_notes(report: &mut FullReport) {
 }
 
 /// Of a run that has passed, keeps the measurements with limits, and three others.
-fn keep_main_measures(report: &mut FullReport) {
+fn keep_main_measures(report: &mut Report) {
     if report.verdict == Verdict::Passed {
         let mut others = 0..3;
         report.measures.retain(|measure| {

@@ -91,11 +91,10 @@ pub(super) fn stored_as(storage: ValueStorage, kind: &str, clients: &[Value]) ->
         machines: Configuration::of(rest),
         ..InventoryDetails::default()
     };
+    report.findings = findings;
+    report.inventory = Some(details);
     Run {
         report,
-        findings,
-        inventory: Some(details),
-        scheduler: Default::default(),
         timeline: None,
     }
 }
@@ -566,11 +565,11 @@ fn a_local_copy_has_the_settings_that_it_has_dropped() {
     };
     let plain = [RECORDED.clone()];
     let mut local = inventory(LOCAL, &plain);
-    local.findings = originals::findings(&[agent], &[]);
+    local.report.findings = originals::findings(&[agent], &[]);
     let same = against_live(&local, &[live]);
     assert_eq!(same.exit(), Exit::Passed, "{}", same.to_text());
     assert!(subjects(&same, Kind::Redacted).contains(&"consul.token".to_owned()));
-    assert!(!json!(local.findings).to_string().contains("hunter2"));
+    assert!(!json!(local.report.findings).to_string().contains("hunter2"));
     let lost = keys(&against_live(&local, &plain), Kind::Drift);
     for key in [
         "consul.token",
@@ -636,7 +635,7 @@ fn what_the_first_format_lacks_is_no_drift() {
     ])];
     let expected = ["client.meta.Name", "client.network_interface"];
     assert_eq!(keys(&against_live(&old, &new), Kind::Drift), expected);
-    old.inventory.as_mut().unwrap().format = InventoryFormat::first();
+    old.report.inventory.as_mut().unwrap().format = InventoryFormat::first();
     assert_eq!(
         subjects(&against_live(&old, &new), Kind::NotComparable),
         expected
@@ -722,10 +721,10 @@ fn runs_with(kind: Kind) -> [Run; 2] {
     match kind {
         Kind::Chance => second.report.measures[0].value = 5000.0,
         Kind::NotRead => {
-            second.inventory.as_mut().unwrap().not_read =
+            second.report.inventory.as_mut().unwrap().not_read =
                 [("scheduler".into(), "HTTP 500".into())].into()
         }
-        Kind::NotRecorded => second.inventory = None,
+        Kind::NotRecorded => second.report.inventory = None,
         _ => {}
     }
     [first, second]
@@ -824,7 +823,10 @@ fn every_output_says_which_cluster_an_inventory_is_of_and_when_it_was_taken() {
 #[test]
 fn simulated_agents_do_not_vouch_for_a_live_cluster() {
     let [mut simulated, live] = runs_with(Kind::NotComparable);
-    (simulated.report.engine.simulated, simulated.inventory) = (true, None);
+    (
+        simulated.report.engine.simulated,
+        simulated.report.inventory,
+    ) = (true, None);
     let outcome = outcome([&simulated, &live], &[], Gate::All);
     assert_eq!(outcome.exit(), Exit::Inconclusive);
 }

@@ -31,7 +31,9 @@ fn running(version: &str, cni_path: &str) -> Value {
 fn copy(files: Option<&str>, clients: &[Value]) -> Run {
     let version = files.map(|version| version.parse().unwrap());
     let mut run = inventory("binary", clients);
-    run.findings.push(originals::version(version.as_ref()));
+    run.report
+        .findings
+        .push(originals::version(version.as_ref()));
     run
 }
 

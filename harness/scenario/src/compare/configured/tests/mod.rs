@@ -383,6 +383,14 @@ fn what_rehearse_sets_differently_for_processes_is_not_drift() {
     }
 }
 
+/// Returns a report as it is read from a file that has these notes, and no findings.
+fn stored_with_notes(report: &Report, notes: &[String]) -> Report {
+    let mut stored = json!(report);
+    stored["notes"] = json!(notes);
+    stored["findings"].take();
+    serde_json::from_value(stored).unwrap()
+}
+
 fn live(configuration: Configuration) -> Report {
     let mut report = run(configuration);
     report.engine.kind = "aws".to_owned();
@@ -423,16 +431,17 @@ fn run_from(changed: &[&str]) -> Report {
         });
     }
     Report {
-        notes: rehearse_nomad::finding::to_notes(&agent_config::originals::findings(&agents, &[])),
+        findings: agent_config::originals::findings(&agents, &[]),
         ..run(configuration)
     }
 }
 
 #[test]
 fn a_live_cluster_is_compared_with_the_settings_from_before_from() {
-    let local = [run_from(&["server", "client"])];
+    let new = run_from(&["server", "client"]);
+    let local = [stored_with_notes(&new, &new.notes())];
     assert_eq!(
-        local[0].notes,
+        local[0].notes(),
         [
             "before `--from` changed them, acl.enabled was not set on all agents; consul.token was \"set\" on all agents"
         ]
@@ -491,8 +500,8 @@ fn the_numbers_of_live_agents_do_not_matter() {
         ]
     );
     // Its counterpart in the local run is `client-1`.
-    let mut odd = live(in_pools(["web", "web", "big"]));
-    odd.notes = vec!["in Nomad, client-1 is `ip-1`, client-3 is `ip-3`".to_owned()];
+    let note = "in Nomad, client-1 is `ip-1`, client-3 is `ip-3`".to_owned();
+    let odd = stored_with_notes(&live(in_pools(["web", "web", "big"])), &[note]);
     assert_eq!(
         drifts(&compared(&local, &[odd]))[2..],
         ["configuration: client.node_pool of client-3 (`ip-3`): gpu | big"]

@@ -14,7 +14,7 @@ use rehearse_nomad::exit::Exit;
 use rehearse_nomad::interrupt::Interrupt;
 use rehearse_nomad::target::{EngineInfo, Target};
 use rehearse_nomad::timeline::TimelineListener;
-use rehearse_scenario::report::{FullReport, Report};
+use rehearse_scenario::report::Report;
 use rehearse_scenario::runner::write_whole;
 use rehearse_scenario::scenario::{self, ENDING};
 use rehearse_scenario::shrink::{self, SettledFailure, ShrinkableScript};
@@ -39,7 +39,7 @@ struct Failing {
     text: String,
     seed: u64,
     /// The report of the failed run, unless only the scenario's file was named.
-    report: Option<FullReport>,
+    report: Option<Report>,
 }
 
 /// Prints how to shrink the first soak that failed.
@@ -214,7 +214,7 @@ fn find_scenario(result: &Path) -> Result<Failing, Failure> {
     } else {
         result.to_owned()
     };
-    let report: FullReport = serde_json::from_str(&read_text(&json)?).map_err(|error| {
+    let report: Report = serde_json::from_str(&read_text(&json)?).map_err(|error| {
         Failure::input(format!("`{}` is not a report: {error}", json.display()))
     })?;
     let name = format!("{}{ENDING}", report.scenario);

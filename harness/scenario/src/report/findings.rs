@@ -1,113 +1,25 @@
-//! A report together with its findings. The released [`Report`] cannot get a field for them.
+//! What a report's findings say about the run and its jobs.
 
-use std::collections::BTreeMap;
-use std::ops::{Deref, DerefMut};
+use rehearse_nomad::finding::{self, RunFinding, RunFindingKind};
 
-use rehearse_nomad::client::types::Evaluation;
-use rehearse_nomad::finding::{FileLocation, RunFinding, RunFindingKind};
-use rehearse_nomad::inventory::InventoryDetails;
-use serde::{Deserialize, Serialize};
-
-use super::scheduler::SchedulerReport;
-use super::{Report, StepReport, Verdict, notes};
+use super::{Report, StepReport, Verdict};
 use crate::accept::{self, Acceptance, ConcernKind, Criteria};
-use crate::job::observed::ObservedJob;
 
-/// The content of `result.json`.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(from = "Stored")]
-pub struct FullReport {
-    /// Its `notes` are written from the findings.
-    #[serde(flatten)]
-    pub report: Report,
-    /// What the run has found.
-    pub findings: Vec<RunFinding>,
-    /// By the ID of the job.
-    #[serde(skip)]
-    pub observed: BTreeMap<String, ObservedJob>,
-    /// Where [`Self::failed_step`] is written, if the scenario is a file of the user.
-    #[serde(skip)]
-    pub failed_step_location: Option<FileLocation>,
-    /// Whether it would have passed, but for a stand-in or an assumption. Its jobs go on to their next runs.
-    #[serde(skip)]
-    pub lacks_only_proof: bool,
-    #[serde(skip_serializing_if = "SchedulerReport::is_empty")]
-    pub(crate) scheduler: SchedulerReport,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) inventory: Option<InventoryDetails>,
-    /// Only after a failure. They have a file of their own.
-    #[serde(skip)]
-    pub(crate) evaluations: Vec<Evaluation>,
-}
-
-#[derive(Deserialize)]
-struct Stored {
-    #[serde(flatten)]
-    report: Report,
-    findings: Option<Vec<RunFinding>>,
-    inventory: Option<InventoryDetails>,
-    #[serde(default)]
-    scheduler: SchedulerReport,
-}
-
-impl From<Stored> for FullReport {
-    fn from(
-        Stored {
-            report,
-            findings,
-            inventory,
-            scheduler,
-        }: Stored,
-    ) -> Self {
-        let findings = findings.unwrap_or_else(|| notes::findings_of(&report));
-        Self {
-            report,
-            findings,
-            observed: BTreeMap::new(),
-            failed_step_location: None,
-            lacks_only_proof: false,
-            scheduler,
-            inventory,
-            evaluations: Vec::new(),
-        }
-    }
-}
-
-impl From<Report> for FullReport {
-    fn from(report: Report) -> Self {
-        Self::from(Stored {
-            report,
-            findings: None,
-            inventory: None,
-            scheduler: SchedulerReport::default(),
-        })
-    }
-}
-
-impl Deref for FullReport {
-    type Target = Report;
-
-    fn deref(&self) -> &Report {
-        &self.report
-    }
-}
-
-impl DerefMut for FullReport {
-    fn deref_mut(&mut self) -> &mut Report {
-        &mut self.report
-    }
-}
-
-impl FullReport {
+impl Report {
     /// Returns its findings of one kind.
     pub fn all(&self, kind: RunFindingKind) -> impl Iterator<Item = &RunFinding> {
         of_kind(&self.findings, kind)
     }
 
+    /// Returns what it has found apart from the [reason](Self::reason), as sentences. Their words may change.
+    pub fn notes(&self) -> Vec<String> {
+        finding::to_notes(&self.findings)
+    }
+
     /// Returns its findings of these kinds as notes.
     pub(crate) fn notes_of(&self, kinds: &[RunFindingKind]) -> Vec<String> {
         let findings = self.findings.iter();
-        rehearse_nomad::finding::to_notes(findings.filter(|found| kinds.contains(&found.kind)))
+        finding::to_notes(findings.filter(|found| kinds.contains(&found.kind)))
     }
 
     pub(crate) fn add_notes(&mut self, texts: impl IntoIterator<Item = String>) {
@@ -179,9 +91,9 @@ impl FullReport {
             .findings
             .iter()
             .find(|found| accept::withholds_pass(found));
-        if let (Verdict::Passed, Some(doubt)) = (self.report.verdict, doubt) {
-            self.report.reason = Some(doubt.text.clone());
-            self.report.verdict = Verdict::Inconclusive;
+        if let (Verdict::Passed, Some(doubt)) = (self.verdict, doubt) {
+            self.reason = Some(doubt.text.clone());
+            self.verdict = Verdict::Inconclusive;
             self.lacks_only_proof = true;
         }
     }
@@ -299,7 +211,7 @@ pub(super) fn of_kind(
 /// Returns the findings of one kind in these reports, each once.
 pub fn distinct<'r>(
     kind: RunFindingKind,
-    reports: impl IntoIterator<Item = &'r FullReport>,
+    reports: impl IntoIterator<Item = &'r Report>,
 ) -> Vec<&'r RunFinding> {
     let mut findings = Vec::new();
     for finding in reports.into_iter().flat_map(|report| report.all(kind)) {
