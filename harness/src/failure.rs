@@ -266,6 +266,7 @@ fn engine_code(error: &EngineError) -> Exit {
         | EngineError::OtherVersion { .. }
         | EngineError::NoImage
         | EngineError::SimulatorOnly { .. }
+        | EngineError::SimulatorNotCompiled
         | EngineError::UnknownPlant(_)
         | EngineError::NoWorkbench { .. }
         | EngineError::ImageArch { .. } => Exit::WrongInput,

@@ -30,7 +30,7 @@ use testcontainers::{ContainerAsync, ContainerRequest, Image, ImageExt as _, Tes
 
 use crate::cluster::BuilderInternals as _;
 use crate::docker::{self, ConnectError, labels};
-use crate::engine::{self, AGENT_USER, AgentProgram, EngineError, EngineRequest};
+use crate::engine::{AGENT_USER, AgentProgram, EngineError, EngineRequest, ProgramProvider};
 use crate::progress::ProgressReporter;
 
 /// How long a development agent may take until it has elected itself and its node is ready. Nomad's
@@ -116,7 +116,8 @@ impl DevAgent {
         let arch = Arch::host().ok_or(DevAgentError::Arch)?;
         let docker = docker::connect(environment).await?;
         let silent = ProgressReporter::silent();
-        let program = engine::provide(request, arch, environment, &docker, &silent).await?;
+        let provider = ProgramProvider::new(environment, &docker, &silent);
+        let program = provider.provide(request, arch).await?;
         let (name, tag) = program
             .image
             .rsplit_once(':')
@@ -124,7 +125,6 @@ impl DevAgent {
             .unwrap_or((&program.image, "latest"));
         let file = format!("{CONFIG_DIR}/nomad.hcl");
         let run = labels::new_run();
-        #[cfg(feature = "simulator")]
         if let Err(warning) = crate::local::reaper::watch_containers(&run, environment) {
             crate::cluster::disclose(&warning);
         }

@@ -18,7 +18,7 @@
 //! ```
 //!
 //! A cluster is removed when it is dropped, also after a panic. If the process is killed, a background process
-//! removes it; without the feature `simulator`, or if that process is killed too, `rehearse sweep` does.
+//! removes it; if that process is killed too, `rehearse sweep` does.
 //! The crate `nomad-harness` adds jobs, scenarios and Terraform.
 
 #[doc(hidden)]

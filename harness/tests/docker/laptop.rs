@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use nomad_harness::Cluster;
 use rehearse_cluster::cluster::ClusterInternals as _;
-use rehearse_cluster::engine::provide;
+use rehearse_cluster::engine::ProgramProvider;
 use rehearse_cluster::progress::ProgressReporter;
 use rehearse_nomad::spec::Arch;
 use rehearse_nomad::target::{Target as _, Traffic, Way};
@@ -304,7 +304,8 @@ async fn nomad_itself_runs_tasks_on_a_base_image_without_its_user() {
     let sandbox = Sandbox::new().await;
     let (arch, silent) = (Arch::host().unwrap(), ProgressReporter::silent());
     let (request, docker) = (needs::find::nomad_engine(), sandbox.docker.as_ref());
-    let usual = provide(&request, arch, &sandbox.environment, docker, &silent)
+    let usual = ProgramProvider::new(&sandbox.environment, docker, &silent)
+        .provide(&request, arch)
         .await
         .unwrap();
     let accounts = "ubuntu:x:1000:1000::/:/bin/sh";

@@ -1,7 +1,7 @@
 //! The tools that run in the containers of a cluster, with real Nomad too: network faults, the proxy for Docker, the
 //! simulated AWS API, the web server of the sample jobs, and the supervisor of agents without a container.
 //!
-//! The crate `agent` puts them into one program.
+//! `program` lists them. The crate `agent` adds the simulated agent to that program.
 
 #![doc(hidden)]
 
@@ -10,10 +10,12 @@ pub mod cloud;
 pub mod connection;
 pub mod docker;
 pub mod grants;
+mod ingress;
 mod netlink;
 pub mod plant;
 pub mod proc;
 pub mod processes;
+pub mod program;
 pub mod relay;
 pub mod selftest;
 pub mod stand_in;

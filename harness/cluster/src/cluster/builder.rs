@@ -321,7 +321,6 @@ impl ClusterBuilder {
     ///
     /// # Errors
     /// [`StartError`].
-    #[cfg(feature = "simulator")]
     pub async fn shared(mut self) -> Result<Cluster, StartError> {
         // A name only tells shared clusters apart.
         let group = self.choices.name.take();

@@ -9,7 +9,6 @@ mod hints;
 mod internals;
 mod leader;
 mod setup;
-#[cfg(feature = "simulator")]
 mod shared;
 
 use std::fs::File;
@@ -62,7 +61,6 @@ pub struct Cluster {
 }
 
 /// A test's turn on a shared cluster.
-#[cfg_attr(not(feature = "simulator"), allow(dead_code))]
 struct Turn {
     /// It is locked. While it is empty, no other test may get the cluster as it is.
     file: File,

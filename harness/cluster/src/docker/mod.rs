@@ -34,7 +34,6 @@ pub use self::error::{DockerError, DockerErrorKind, EngineSaid};
 
 pub use connect::is_absent;
 pub use connect::{ConnectError, Origin, connect, is_named};
-#[cfg(feature = "simulator")]
 pub(crate) use connect::{DaemonAddress, daemon_address};
 pub use live::Docker;
 pub use login::RegistryLogin;

@@ -21,7 +21,7 @@ use crate::docker::{
 };
 use crate::emulation::{self, DockerHostKind, ProbeError};
 use crate::engine::release::{self, ReleaseSource};
-use crate::engine::{EngineRequest, provide};
+use crate::engine::{EngineRequest, ProgramProvider};
 use crate::progress::ProgressReporter;
 
 /// Label of the doctor's containers. Its value is the name of the run.
@@ -120,18 +120,14 @@ async fn look_at_containers(
         hint: None,
     })?;
     let request = EngineRequest::simulator();
-    let program = provide(
-        &request,
-        arch,
-        environment,
-        docker,
-        &ProgressReporter::silent(),
-    )
-    .await
-    .map_err(|error| NoEngine {
-        reason: with_causes(&error),
-        hint: error.hint(),
-    })?;
+    let silent = ProgressReporter::silent();
+    let program = ProgramProvider::new(environment, docker, &silent)
+        .provide(&request, arch)
+        .await
+        .map_err(|error| NoEngine {
+            reason: with_causes(&error),
+            hint: error.hint(),
+        })?;
     let test = TestProgram {
         image: program.image,
         platform: arch.platform(),

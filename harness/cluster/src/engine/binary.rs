@@ -11,8 +11,8 @@ use super::assembly::{self, NOMAD};
 use super::elf::Elf;
 use super::images::{self, ImageCache};
 use super::{
-    AgentProgram, ElfError, EngineContext, EngineError, EngineRequest, fallback, image, shim,
-    simulator, userland,
+    AgentProgram, ElfError, EngineContext, EngineError, EngineRequest, built_in, fallback, image,
+    shim, userland,
 };
 use crate::docker::archive::ImageRecipe;
 
@@ -70,7 +70,7 @@ async fn recipe(
     from: &Origin<'_>,
 ) -> Result<(ImageRecipe, bool), EngineError> {
     let elf = assembly::check_program(context, path)?;
-    let found = simulator::find(context).await;
+    let found = built_in::find(context).await;
     let built_in = found.as_ref().ok().cloned();
     let mut parts = vec![path];
     parts.extend(built_in.as_deref());

@@ -1,8 +1,8 @@
 //! Makes a program that uses this crate, e.g. a user's test, also the program in the containers. So nothing has to be
-//! installed, and the simulator always has the library's version.
+//! installed, and that program always has the library's version.
 //!
 //! The containers get a copy of the program, with a mark at its end. A function that runs before `main` looks for the
-//! mark, and then runs the simulator or a tool instead of the tests.
+//! mark, and then runs a tool or the simulator instead of the tests.
 
 use std::fs::{self, File};
 use std::io::{self, Read as _, Write as _};
@@ -12,6 +12,10 @@ use std::process::ExitCode;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::SystemTime;
 
+#[cfg(feature = "simulator")]
+use agent::main as run_part;
+#[cfg(not(feature = "simulator"))]
+use rehearse_tools::program::main as run_part;
 use tokio::signal::unix::{SignalKind, signal};
 
 use super::elf;
@@ -58,19 +62,20 @@ fn run_agent() -> i32 {
     let line = fs::read("/proc/self/cmdline").unwrap_or_default();
     let line = String::from_utf8_lossy(&line);
     let words = line.split_terminator('\0').map(str::to_owned);
-    let code = agent::main(&rehearse_tools::tools::arguments_of(words));
+    let code = run_part(&rehearse_tools::tools::arguments_of(words));
     let number = (0..=u8::MAX).find(|number| ExitCode::from(*number) == code);
     number.map_or(1, i32::from)
 }
 
-/// Returns the copy of this program, which is beside it, so that `cargo clean` removes it. Returns `None` if a copy
-/// would not work.
-pub(super) fn program(this: &Path) -> Option<io::Result<PathBuf>> {
+/// Returns the copy of this program, which is beside it, so that `cargo clean` removes it.
+pub(super) fn program(this: &Path) -> io::Result<PathBuf> {
     if !LOOKS_FOR_MARK.load(Ordering::Relaxed) {
-        return None;
+        return Err(io::Error::other(
+            "a copy of this program cannot run in containers: set REHEARSE_AGENT to the path of `rehearse`",
+        ));
     }
     let folder = this.with_extension("rehearse");
-    Some(up_to_date_copy(this, &folder).map_err(|error| named(&folder, &error)))
+    up_to_date_copy(this, &folder).map_err(|error| named(&folder, &error))
 }
 
 /// Returns when the agent inside a program was compiled. The copy never runs the tests, so editing them must not replace
@@ -152,8 +157,9 @@ mod tests {
                 .output()
                 .unwrap()
         };
-        let help = String::from_utf8(run(&["agent", "-help"]).stdout).unwrap();
-        assert!(help.contains("Usage: nomad agent"), "{help}");
+        assert!(run(&["df", "-kP", "/"]).status.success());
+        let has_simulator = run(&["agent", "-help"]).status.success();
+        assert_eq!(has_simulator, cfg!(feature = "simulator"));
         assert_eq!(run(&["unknown"]).status.code(), Some(2));
         assert!(!has_mark(&this).unwrap());
     }

@@ -15,6 +15,8 @@ pub enum EngineError {
     /// The option changes Nomad's timers or rules.
     #[error("`{option}` works only with simulated agents, not with real Nomad")]
     SimulatorOnly { option: String },
+    #[error("simulated agents need the Cargo feature `simulator`")]
+    SimulatorNotCompiled,
     /// An Enterprise build without a valid licence.
     #[error(transparent)]
     License(#[from] LicenseError),
@@ -173,6 +175,9 @@ impl EngineError {
             }
             Self::NoSimulator { .. } => {
                 "REHEARSE_AGENT=PATH    # the `rehearse` of a release archive"
+            }
+            Self::SimulatorNotCompiled => {
+                "add `features = [\"simulator\"]` to `nomad-harness` or `rehearse-cluster` in Cargo.toml"
             }
             Self::SimulatorOnly { option } => {
                 return Some(format!("rehearse up --engine simulator {option}"));

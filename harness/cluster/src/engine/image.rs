@@ -6,7 +6,7 @@ use semver::Version;
 
 use super::assembly::{self, BUILT_IN};
 use super::images::{self, ImageCache, ImageRecord};
-use super::{AgentProgram, EngineContext, EngineError, EngineRequest, binary, simulator};
+use super::{AgentProgram, EngineContext, EngineError, EngineRequest, binary, built_in};
 use crate::docker::archive::{ArchiveContent, ImageRecipe, downloaded_text};
 use crate::docker::{ContainerPlan, DockerErrorKind, ImageFacts, labels, run_and_remove};
 use crate::progress::ProgressEvent;
@@ -78,7 +78,7 @@ async fn add_tools(
     context: &EngineContext<'_>,
     base: &ImageFacts,
 ) -> Result<Option<String>, EngineError> {
-    let Ok(program) = simulator::find(context).await else {
+    let Ok(program) = built_in::find(context).await else {
         return Ok(None);
     };
     assembly::check_program(context, &program)?;
@@ -132,8 +132,8 @@ pub(super) async fn built_in_runs(
     if let Some(tools) = known.tools {
         return Ok(tools);
     }
-    let output = run_once(context, &known.name, &[BUILT_IN, "agent", "-help"]).await;
-    let runs = output.is_ok_and(|output| output.contains("Usage: nomad agent"));
+    let output = run_once(context, &known.name, &[BUILT_IN, "df"]).await;
+    let runs = output.is_ok_and(|output| output.contains("1024-blocks"));
     if !runs {
         context.progress.note(
             "the built-in program does not run in this image, so jobs that use it as their workload \

@@ -1,7 +1,7 @@
 //! Where the agents' program comes from. There are four engines. Each of them provides an image in the
 //! Docker engine, a command and a version, and all other code works the same with any of them.
 //!
-//! Containers also need the program of the crate `agent`, as `/usr/local/bin/rehearse-agent`. `rehearse` contains the
+//! Containers also need the built-in program (`built_in.rs`), as `/usr/local/bin/rehearse-agent`. `rehearse` contains the
 //! same library and accepts the same arguments. So on Linux, the image contains a copy of the running program, and
 //! nothing must be downloaded or built. In a user's test, that is the test binary (`embedded.rs`). For another
 //! architecture, `agent` is compiled.
@@ -12,12 +12,13 @@
 
 mod assembly;
 mod binary;
+mod built_in;
 mod choice;
 mod cloud;
 pub mod companion;
 mod companion_error;
 mod elf;
-#[cfg(all(feature = "simulator", target_os = "linux"))]
+#[cfg(target_os = "linux")]
 mod embedded;
 mod error;
 mod fallback;
@@ -57,11 +58,11 @@ use crate::progress::{ProgressEvent, ProgressReporter};
 pub use self::error::EngineError;
 
 pub(crate) use assembly::{BUILT_IN, NOMAD, USER as AGENT_USER};
+pub(crate) use built_in::find_native as find_built_in;
 pub use cloud::asks_aws;
 pub use elf::ElfError;
 pub use license::{License, LicenseError, license};
 pub use release::{ReleaseError, ReleaseSource};
-pub(crate) use simulator::find_native as built_in;
 pub use tested::DEFAULT_VERSION;
 pub use tested::{TESTED, tested_text};
 pub(crate) use tested::{have_run, tested_instead_of};
@@ -79,7 +80,7 @@ pub enum EngineKind {
     /// The `nomad` on `PATH`, or else the default release.
     #[default]
     Auto,
-    /// The built-in agent.
+    /// The built-in agent. It needs the Cargo feature `simulator`.
     Simulator,
     /// A file that was given, or `nomad` on `PATH`.
     Binary,
@@ -343,8 +344,13 @@ impl<'a> ProgramProvider<'a> {
         }
     }
 
-    /// See [`provide`].
-    pub(crate) async fn provide(
+    /// Provides an image with the tools for containers, and returns its name.
+    pub(crate) async fn provide_tools(&self, arch: Arch) -> Result<String, EngineError> {
+        built_in::provide_image(&self.context(arch), None).await
+    }
+
+    /// Provides the requested program and loads its image into the Docker engine.
+    pub async fn provide(
         &self,
         request: &EngineRequest,
         arch: Arch,
@@ -403,19 +409,6 @@ impl<'a> ProgramProvider<'a> {
         }
         Ok(programs)
     }
-}
-
-/// Provides the requested program and loads its image into the Docker engine.
-pub async fn provide(
-    request: &EngineRequest,
-    arch: Arch,
-    environment: &Environment,
-    docker: &dyn AgentRuntime,
-    progress: &ProgressReporter,
-) -> Result<AgentProgram, EngineError> {
-    ProgramProvider::new(environment, docker, progress)
-        .provide(request, arch)
-        .await
 }
 
 /// Returns the first part of a request that needs containers.

@@ -23,7 +23,9 @@ async fn request_program(
         ..Environment::default()
     };
     let silent = ProgressReporter::silent();
-    let program = provide(request, Arch::Amd64, &environment, &docker, &silent).await;
+    let program = ProgramProvider::new(&environment, &docker, &silent)
+        .provide(request, Arch::Amd64)
+        .await;
     (program, docker.with(|state| state.calls.clone()))
 }
 

@@ -23,7 +23,6 @@ pub mod companions;
 mod conditions;
 mod configuration;
 mod control;
-#[cfg(feature = "simulator")]
 pub(crate) mod deputy;
 mod engine_restart;
 mod folder;
@@ -39,7 +38,6 @@ mod order;
 mod own_setting;
 mod plan;
 mod proxy;
-#[cfg(feature = "simulator")]
 pub(crate) mod reaper;
 mod relay;
 mod request;

@@ -41,7 +41,7 @@ impl ProcessRuntime {
     pub fn new(environment: &Environment) -> Self {
         Self {
             root: environment.state_root.join(".processes"),
-            program: crate::engine::built_in(environment).ok(),
+            program: crate::engine::find_built_in(environment).ok(),
             deaths: broadcast::channel(256).0,
             codes: Arc::default(),
         }

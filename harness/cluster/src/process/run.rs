@@ -119,7 +119,6 @@ impl ProcessRuntime {
     }
 
     /// Returns what keeps the guard of a run waiting for as long as it is open.
-    #[cfg(feature = "simulator")]
     pub(crate) fn lifeline_of(&self, run: &str) -> io::Result<PipeWriter> {
         Ok(lifeline(&self.root.join(run))?.1)
     }

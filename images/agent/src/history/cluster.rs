@@ -161,7 +161,7 @@ impl TestCluster {
             let Some(running) = running else { continue };
             for (to, address) in all.iter().enumerate() {
                 if (other == server) != (to == server) {
-                    running.pool.cuts().set(*address, !joined);
+                    running.pool.set_cut(*address, !joined);
                 }
             }
         }

@@ -1,12 +1,15 @@
-//! TLS files, and a listener for HTTP and RPC. The simulated agent and the simulated AWS API both use them.
+//! TLS files, a listener for HTTP and RPC, and a pool of outgoing connections. The tools share them with the simulated
+//! agent.
 
 mod certificate;
 mod listener;
+mod pool;
 mod tls;
 #[cfg(test)]
 pub(crate) mod trial;
 
 pub use listener::{Kind, Listener, ListenerError};
+pub use pool::{Pool, RpcError, in_gos_words};
 pub use tls::{Tls, TlsError, TlsSettings};
 
 use std::net::SocketAddr;

@@ -84,7 +84,6 @@ impl Attempt<'_> {
                 if let Some(license) = &extras.license {
                     self.folder.write_license(license.text())?;
                 }
-                #[cfg(feature = "simulator")]
                 self.start_deputy(&record).await?;
             }
             let plan = NetworkPlan {

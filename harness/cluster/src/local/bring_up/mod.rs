@@ -28,7 +28,6 @@ use super::as_written::{self, AdoptedMachines};
 use super::companions::CompanionRequest;
 use super::folder::{ClusterFolder, ClusterRecord, StateRoot};
 use super::plan::{AgentSetupError, Common};
-#[cfg(feature = "simulator")]
 use super::reaper;
 use super::snapshot::{Snapshot, SnapshotError};
 use super::{CloseError, ClusterRequest, ClusterRoute, LocalCluster, RelayContainer};
@@ -96,7 +95,6 @@ impl ClusterRequest {
         self.job_network
             .add_label(&self.client_aliases, &mut common.labels)
             .await?;
-        #[cfg(feature = "simulator")]
         let reaper = reaper::watch(self, &common.run, environment, docker.as_ref(), progress);
         let attempt = Attempt {
             spec,
@@ -116,7 +114,6 @@ impl ClusterRequest {
             progress,
             folder: &folder,
             common: &common,
-            #[cfg(feature = "simulator")]
             reaper,
             began: AtomicBool::new(false),
             all_run: Notify::new(),
@@ -147,7 +144,6 @@ struct Attempt<'a> {
     progress: &'a ProgressReporter,
     folder: &'a ClusterFolder,
     common: &'a Common,
-    #[cfg(feature = "simulator")]
     reaper: Option<reaper::ReaperHandle>,
     /// Whether something exists that must be removed after an error.
     began: AtomicBool,
@@ -187,7 +183,6 @@ impl Attempt<'_> {
     }
 
     /// Must come before the first object of the cluster is created.
-    #[cfg(feature = "simulator")]
     async fn start_deputy(&self, record: &ClusterRecord) -> Result<(), UpError> {
         let Some(reaper) = &self.reaper else {
             return Ok(());

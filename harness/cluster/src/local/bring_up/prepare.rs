@@ -12,7 +12,7 @@ use super::layout::{Extras, main_program};
 use super::{Attempt, UpError};
 use crate::docker::{EngineFacts, labels};
 use crate::emulation::{self, DockerHostKind};
-use crate::engine::{self, AgentProgram, EngineError, EngineRequest, ProgramProvider};
+use crate::engine::{self, AgentProgram, EngineError, ProgramProvider};
 use crate::local::folder::ToolImage;
 use crate::local::plan;
 use crate::local::sweep::{self, ClusterNameConflict};
@@ -135,11 +135,12 @@ impl Attempt<'_> {
         if let Some(program) = programs.get(&native) {
             return Ok(tool_image(native, program).or(foreign));
         }
-        let simulator = EngineRequest::simulator();
         let silent = ProgressReporter::silent();
-        let own = self.supply(&silent).provide(&simulator, native).await;
-        match own {
-            Ok(program) => Ok(tool_image(native, &program)),
+        match self.supply(&silent).provide_tools(native).await {
+            Ok(image) => Ok(Some(ToolImage {
+                image,
+                arch: native,
+            })),
             Err(EngineError::Docker(error)) => Err(error.into()),
             Err(_) => Ok(foreign),
         }

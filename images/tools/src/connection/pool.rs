@@ -1,4 +1,4 @@
-//! Outgoing RPC. Connections are reused, with one request at a time on each.
+//! Outgoing requests. Connections are reused, with one request at a time on each.
 
 use std::collections::HashMap;
 use std::net::SocketAddr;
@@ -10,13 +10,14 @@ use axum::http::{HeaderValue, Request, Response, header};
 use bytes::Bytes;
 use http_body_util::Full;
 use hyper::client::conn::http1::{self, SendRequest};
-use rehearse_tools::connection::Tls;
-use rehearse_tools::stream::{self, Stream};
-use rehearse_tools::task;
 use rustls::pki_types::ServerName;
 use tokio::net::TcpStream;
 use tokio::sync::oneshot;
 use tokio_rustls::TlsConnector;
+
+use super::Tls;
+use crate::stream::{self, Stream};
+use crate::task;
 
 /// The timeout for connecting, including the TLS handshake. Servers are on the same network, and a
 /// paused one must not block requests to others for long.
@@ -46,9 +47,9 @@ pub enum RpcError {
 
 impl RpcError {
     /// The beginning of the message if nothing was sent.
-    pub(crate) const NOT_CONNECTED: &str = "failed to get conn";
+    pub const NOT_CONNECTED: &str = "failed to get conn";
     /// The message if the other agent closed the connection.
-    pub(crate) const EOF: &str = "EOF";
+    pub const EOF: &str = "EOF";
 }
 
 type Sender = SendRequest<Full<Bytes>>;
@@ -61,8 +62,6 @@ pub struct Pool(Arc<Connections>);
 struct Connections {
     tls: Option<Arc<Tls>>,
     idle: Mutex<HashMap<SocketAddr, Vec<Sender>>>,
-    #[cfg(test)]
-    cuts: super::cut::Cuts,
 }
 
 impl Pool {
@@ -71,8 +70,6 @@ impl Pool {
         Self(Arc::new(Connections {
             tls,
             idle: Mutex::default(),
-            #[cfg(test)]
-            cuts: super::cut::Cuts::default(),
         }))
     }
 
@@ -83,25 +80,6 @@ impl Pool {
     /// [`RpcError::Connect`] if nothing was sent, [`RpcError::Broken`] if the request may have been
     /// sent.
     pub async fn call(
-        &self,
-        to: SocketAddr,
-        request: Request<Bytes>,
-    ) -> Result<Response<Body>, RpcError> {
-        #[cfg(test)]
-        self.0.cuts.wait_until_reachable(to).await;
-        let reply = self.exchange(to, request).await;
-        #[cfg(test)]
-        self.0.cuts.wait_until_reachable(to).await;
-        reply
-    }
-
-    /// Returns the addresses that cannot be reached in a test.
-    #[cfg(test)]
-    pub(crate) fn cuts(&self) -> &super::cut::Cuts {
-        &self.0.cuts
-    }
-
-    async fn exchange(
         &self,
         to: SocketAddr,
         request: Request<Bytes>,
@@ -212,7 +190,7 @@ impl Pool {
     ///
     /// # Errors
     /// If connecting fails or takes too long.
-    pub(super) async fn stream(&self, to: SocketAddr) -> Result<Stream, RpcError> {
+    pub async fn stream(&self, to: SocketAddr) -> Result<Stream, RpcError> {
         let opened = tokio::time::timeout(CONNECT_TIMEOUT, self.open(to)).await;
         let opened = opened.unwrap_or_else(|_elapsed| Err("i/o timeout".to_owned()));
         opened.map_err(|problem| RpcError::Connect { to, problem })
@@ -244,7 +222,7 @@ async fn start(io: Stream) -> Result<Sender, String> {
 }
 
 /// Returns Go's message for the usual errors of a connection, because scripts search for them.
-pub(crate) fn in_gos_words(error: &std::io::Error) -> String {
+pub fn in_gos_words(error: &std::io::Error) -> String {
     use std::io::ErrorKind;
     match error.kind() {
         ErrorKind::ConnectionRefused => "connect: connection refused".to_owned(),

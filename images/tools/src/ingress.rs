@@ -19,13 +19,12 @@ use axum::http::{HeaderMap, Request, Response, StatusCode, header};
 use axum::response::IntoResponse as _;
 use bytes::Bytes;
 use rehearse_jobspec::clock;
-use rehearse_tools::connection::{Tls, TlsSettings};
-use rehearse_tools::task;
-use rehearse_tools::workload::{asked_to_end, listen, run_task, say};
 use serde::Deserialize;
 use tokio::signal::unix::{SignalKind, signal};
 
-use crate::rpc::{Pool, RpcError};
+use crate::connection::{Pool, RpcError, Tls, TlsSettings};
+use crate::task;
+use crate::workload::{asked_to_end, listen, run_task, say};
 
 /// How long the agent may block a query for the service's instances.
 const WAIT: &str = "60s";
@@ -76,7 +75,7 @@ struct Registered {
 }
 
 /// Runs the proxy. `args` are the arguments after `ingress`.
-pub fn run(args: &[String]) -> ExitCode {
+pub(crate) fn run(args: &[String]) -> ExitCode {
     let prepared = parse(args, &|name| std::env::var(name).ok());
     run_task(prepared, USAGE, |(api, service, port)| {
         serve(api, service, port)
