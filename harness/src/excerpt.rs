@@ -5,7 +5,7 @@ use std::path::Path;
 use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
 use rehearse_nomad::escape;
 use rehearse_nomad::secrets::is_secret_name;
-use rehearse_plan::aws::names_a_secret;
+use rehearse_plan::secret_names::names_a_secret;
 
 /// How many excerpts are shown for one list of messages. More would hide the messages.
 const MOST: usize = 10;

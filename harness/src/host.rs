@@ -1,5 +1,6 @@
 //! The program in which clusters are started: the command, or a test.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
@@ -69,4 +70,23 @@ pub fn test_inputs() -> TestInputs {
         recording,
         ..TestInputs::default()
     }
+}
+
+/// Returns the values of Terraform variables in the environment (`TF_VAR_NAME`).
+pub fn terraform_environment() -> BTreeMap<String, String> {
+    variables_with("TF_VAR_")
+}
+
+/// Returns the variables of the environment that have a prefix, without it.
+pub(crate) fn variables_with(prefix: &str) -> BTreeMap<String, String> {
+    let mut variables = BTreeMap::new();
+    // Not `vars`, which panics if any variable is not UTF-8.
+    for (name, value) in std::env::vars_os() {
+        if let Some(name) = name.to_str().and_then(|name| name.strip_prefix(prefix))
+            && let Ok(value) = value.into_string()
+        {
+            variables.insert(name.to_owned(), value);
+        }
+    }
+    variables
 }

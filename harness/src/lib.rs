@@ -11,16 +11,20 @@ pub mod deploy;
 pub mod excerpt;
 #[doc(hidden)]
 pub mod failure;
+#[cfg(feature = "cli")]
 #[doc(hidden)]
 pub mod fleet;
+#[cfg(feature = "terraform")]
 #[doc(hidden)]
 pub mod from;
 #[doc(hidden)]
 pub mod host;
 #[doc(hidden)]
 pub mod job_test;
+#[cfg(feature = "live")]
 #[doc(hidden)]
 pub mod live_runs;
+#[cfg(feature = "live")]
 #[doc(hidden)]
 pub mod mark;
 #[doc(hidden)]
@@ -29,9 +33,11 @@ pub mod proxy;
 pub mod runs;
 #[doc(hidden)]
 pub mod secrets;
+#[cfg(feature = "terraform")]
 #[doc(hidden)]
 pub mod up;
 
+#[cfg(feature = "cli")]
 #[doc(hidden)]
 pub mod matrix;
 #[cfg(feature = "cli")]
@@ -61,12 +67,10 @@ pub type TestResult<T = ()> = Result<T, Box<dyn std::error::Error + Send + Sync>
 pub use self::api::scenario_tests::run_scenario_tests;
 pub use self::api::{
     ClusterExt, Deployment, Finding, FindingKind, Instance, Job, Outcome, Rehearsal, Results,
-    TaskOutput, Traffic, TrafficReport, compare,
+    TaskOutput, Terraform, Traffic, TrafficReport, compare,
 };
 #[doc(inline)]
 pub use self::failure::{Failure, FailureKind};
-#[doc(inline)]
-pub use self::from::Terraform;
 #[doc(inline)]
 pub use rehearse_cluster::{
     Agent, AgentInfo, AgentName, AgentState, Api, ApiError, Arch, Cluster, ClusterBuilder,

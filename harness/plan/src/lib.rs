@@ -3,7 +3,10 @@
 
 #![doc(hidden)]
 
+#[cfg(feature = "terraform")]
 pub mod aws;
 pub mod job_check;
+#[cfg(feature = "terraform")]
 pub mod lint;
 pub mod lists;
+pub mod secret_names;

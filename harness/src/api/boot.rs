@@ -5,11 +5,13 @@ use rehearse_cluster::cluster::{BuilderInternals as _, ClusterInternals as _, di
 use rehearse_cluster::local::ClusterRequest;
 use rehearse_cluster::{Cluster, ClusterBuilder};
 use rehearse_nomad::spec::Role;
+use rehearse_scenario::runner::UserAgentConfig;
 
 use super::test_host::{TestHost, for_test, print};
-use crate::runs::differences;
+use crate::Failure;
+pub use crate::from::Terraform;
+use crate::runs::{NewClusters, differences};
 use crate::up::{self, ReadyCluster};
-use crate::{Failure, Terraform};
 
 impl Terraform {
     /// Runs the user data of each machine, boots the agents as they are written, and returns their cluster when it is
@@ -53,9 +55,20 @@ impl Terraform {
         }
         Ok(cluster)
     }
+
+    /// Judges the boot, from which the clusters of a rehearsal are then created. Returns its agents' files.
+    pub(super) async fn boot_for_runs(
+        &self,
+        new: &mut NewClusters,
+        test: &TestHost,
+    ) -> Result<Vec<UserAgentConfig>, Failure> {
+        let request = &test.setup.request;
+        refuse_own_agents(request)?;
+        Box::pin(new.boot(self, request.options.keep, &test.host())).await
+    }
 }
 
-pub(super) fn refuse_own_agents(request: &ClusterRequest) -> Result<(), Failure> {
+fn refuse_own_agents(request: &ClusterRequest) -> Result<(), Failure> {
     if request
         .fixed_count(Role::Server)
         .or(request.fixed_count(Role::Client))

@@ -11,7 +11,7 @@ use rehearse_scenario::job::adapt::{NomadVariables, ParsedJob};
 use crate::Failure;
 use crate::deploy::launch::JobInputs;
 use crate::deploy::{UserJob, UserJobFiles, VariableRecipients, read_values};
-use crate::from::values::terraform_environment;
+use crate::host::terraform_environment;
 
 pub(super) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(120);
 

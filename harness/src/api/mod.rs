@@ -1,6 +1,7 @@
 //! What tests call. Each part turns its arguments into the calls that the command makes, and a result that has not
 //! passed into an error.
 
+#[cfg_attr(not(feature = "terraform"), path = "no_boot.rs")]
 mod boot;
 mod cluster;
 mod compare;
@@ -16,6 +17,7 @@ mod task_output;
 mod test_host;
 mod traffic;
 
+pub use self::boot::Terraform;
 pub use self::cluster::ClusterExt;
 pub use self::compare::{Results, compare};
 pub use self::deployment::Deployment;

@@ -11,7 +11,6 @@ use rehearse_scenario::report::{self, Report, Verdict};
 use rehearse_scenario::runner::UserAgentConfig;
 use rehearse_scenario::scenario::JOB_TEMPLATE;
 
-use super::boot::refuse_own_agents;
 use super::job::{Job, read_all, read_entries};
 use super::test_host::{TestHost, for_test, print};
 use crate::job_test::JobsUnderTest;
@@ -202,9 +201,7 @@ impl Rehearsal {
         }
         let mut new = Box::new(NewClusters::like(request.clone()));
         if let Some(terraform) = &self.terraform {
-            refuse_own_agents(request)?;
-            inputs.agent_files =
-                Box::pin(new.boot(terraform, request.options.keep, &test.host())).await?;
+            inputs.agent_files = terraform.boot_for_runs(&mut new, &test).await?;
         }
         if let Some(jobs_under_test) = &inputs.watched {
             jobs_under_test.files.add_companions(&mut new.request);

@@ -322,6 +322,6 @@ pub fn read_values(
     Ok(Values {
         arguments,
         files,
-        environment: crate::from::values::variables_with("NOMAD_VAR_"),
+        environment: crate::host::variables_with("NOMAD_VAR_"),
     })
 }

@@ -19,7 +19,7 @@ use rehearse_terraform::{
 
 use crate::excerpt::Excerpts;
 use crate::failure::Failure;
-use crate::host::Printer;
+use crate::host::{Printer, terraform_environment};
 
 /// The option that sets a variable, as messages name it.
 const VAR: &str = "--var";
@@ -282,25 +282,6 @@ fn variable_options(words: &[String], dir: &Path) -> Vec<VariableOption> {
         });
     }
     options
-}
-
-/// Returns the values of Terraform variables in the environment (`TF_VAR_NAME`).
-pub fn terraform_environment() -> BTreeMap<String, String> {
-    variables_with("TF_VAR_")
-}
-
-/// Returns the variables of the environment that have a prefix, without it.
-pub(crate) fn variables_with(prefix: &str) -> BTreeMap<String, String> {
-    let mut variables = BTreeMap::new();
-    // Not `vars`, which panics if any variable is not UTF-8.
-    for (name, value) in std::env::vars_os() {
-        if let Some(name) = name.to_str().and_then(|name| name.strip_prefix(prefix))
-            && let Ok(value) = value.into_string()
-        {
-            variables.insert(name.to_owned(), value);
-        }
-    }
-    variables
 }
 
 /// Reads JSON that Terraform printed, from a file or, for `-`, from standard input.

@@ -26,6 +26,7 @@ mod supporting_jobs;
 mod tracked_artifacts;
 mod tree_copy;
 mod unfollowed;
+#[cfg(feature = "live")]
 mod written;
 
 pub use self::before::compare_with_before;
@@ -36,4 +37,5 @@ pub use self::plan::{RunPurpose, plan_app};
 pub use self::render::RenderCommand;
 pub(crate) use self::run_queue::RunQueue;
 pub use self::supporting_jobs::{SupportingJobBlock, SupportingJobs};
+#[cfg(feature = "live")]
 pub(crate) use self::written::{WrittenJobs, check_region, named_namespace, refused};

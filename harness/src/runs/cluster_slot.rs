@@ -96,11 +96,8 @@ impl<'o> ClusterSlot<'o> {
             // Scenarios that need it are skipped with a reason.
             request.spec.data_size = None;
         }
-        if let Some(machines) = new
-            .configuration_for(size)
-            .and_then(|from| from.as_written.as_ref())
-        {
-            request = crate::from::as_written(&request, machines);
+        if let Some(from) = new.configuration_for(size) {
+            from.boot.adapt(&mut request);
         }
         let mut created = self.start(&request).await;
         if let Err(

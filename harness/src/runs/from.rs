@@ -1,32 +1,28 @@
 //! The Terraform configuration of `run --from`, from which clusters are created.
 
-use std::collections::BTreeSet;
-use std::sync::{Arc, Once};
-
-use rehearse_cluster::local::LocalCluster;
-use rehearse_cluster::progress::ProgressReporter;
-use rehearse_first_boot::as_written::ConfigurationBoot;
-use rehearse_first_boot::from_terraform::ConfigurationCoverage;
-use rehearse_first_boot::verdict::BootFinding as _;
-use rehearse_nomad::finding::{RunFinding, RunFindingKind};
+use rehearse_cluster::local::{ClusterRequest, LocalCluster};
+use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::spec::ClusterSpec;
-use rehearse_scenario::runner::UserAgentConfig;
 use rehearse_scenario::scenario::Scenario;
 use rehearse_scenario::step::Step;
 
-use super::{NewClusters, differences};
-use crate::failure::Failure;
-use crate::from::{ExecutedConfiguration, Terraform};
-use crate::host::{CallingProgram, Printer};
+use crate::host::Printer;
 
 /// A configuration whose boot has been judged.
 pub struct BootedConfiguration {
     pub(super) spec: ClusterSpec,
     pub(super) origin: Vec<RunFinding>,
-    /// The machines, if scenarios run on them instead of the secured cluster.
-    pub(super) as_written: Option<Arc<ConfigurationBoot>>,
-    coverage: ConfigurationCoverage,
-    described: Once,
+    pub(super) boot: Box<dyn Boot>,
+}
+
+/// What runs need to know of a boot. Its types exist only with the feature `terraform`.
+pub(super) trait Boot: Send + Sync {
+    /// Changes the request for a cluster, if scenarios run on the machines as they are written.
+    fn adapt(&self, request: &mut ClusterRequest);
+    /// Shows how a cluster differs from the configuration, unless that was shown for an earlier one.
+    fn describe(&self, cluster: &LocalCluster, printer: &dyn Printer);
+    /// Returns what a report must say about the boot, because the cluster's folder is removed.
+    fn findings(&self, cluster: &LocalCluster) -> Vec<RunFinding>;
 }
 
 /// Returns whether a scenario checks the user's agent files with the next version of Nomad.
@@ -38,84 +34,4 @@ pub fn checks_agent_files(scenario: &Scenario) -> bool {
 /// or to check an upgrade.
 pub fn runs_on_configuration(scenario: &Scenario, has_snapshot: bool) -> bool {
     scenario.clients > 0 || !(has_snapshot || checks_agent_files(scenario))
-}
-
-impl NewClusters {
-    /// Judges the boot of a configuration, from which the clusters are then created. Returns its agents' files.
-    pub async fn boot(
-        &mut self,
-        terraform: &Terraform,
-        keep_failed: bool,
-        host: &CallingProgram<'_>,
-    ) -> Result<Vec<UserAgentConfig>, Failure> {
-        let mut request = self.for_run(keep_failed);
-        let mut source = ExecutedConfiguration::read(terraform, &mut request, host).await?;
-        let booted = source.boot(terraform, &request, host).await;
-        let name = &request.spec.name;
-        if booted.is_err() && keep_failed && host.root().cluster(name).exists() {
-            host.printer.message(&format!(
-                "kept: cluster `{name}` (rehearse logs {name}; rehearse down {name})"
-            ));
-        }
-        if let Some(cluster) = booted? {
-            cluster.tear_down(&ProgressReporter::silent()).await?;
-        }
-        self.request.why_newer = request.why_newer;
-        self.from = Some(BootedConfiguration {
-            spec: request.spec,
-            origin: request.origin,
-            as_written: source.machines.ok().filter(|machines| machines.is_kept),
-            coverage: source.coverage,
-            described: Once::new(),
-        });
-        Ok(source.agent_files)
-    }
-}
-
-impl BootedConfiguration {
-    /// Shows how a cluster differs from the configuration, unless that was shown for an earlier one.
-    pub(super) fn describe(&self, cluster: &LocalCluster, printer: &dyn Printer) {
-        let Some(adoption) = &cluster.record().spec.adoption else {
-            return;
-        };
-        self.described.call_once(|| {
-            let mut coverage = self.coverage.clone().with_engine(cluster.record());
-            // The result of the run has the warning.
-            coverage.problem = None;
-            if let Some(why) = coverage.why_not_ready() {
-                printer.progress(&format!("the cluster has started, but {why}"));
-            }
-            for line in differences::tested(adoption, &coverage, printer.is_verbose()).lines() {
-                printer.progress(line);
-            }
-        });
-    }
-
-    /// Returns what a report must say about the boot, because the cluster's folder is removed.
-    pub(super) fn findings(&self, cluster: &LocalCluster) -> Vec<RunFinding> {
-        let Some(adoption) = &cluster.record().spec.adoption else {
-            return vec![
-                RunFindingKind::Note.with("these servers do not have the settings of `--from`"),
-            ];
-        };
-        let coverage = self.coverage.clone().with_engine(cluster.record());
-        let mut findings = Vec::from_iter(coverage.problem.map(as_warning));
-        let changes = adoption
-            .agents
-            .iter()
-            .flat_map(|agent| &agent.substitutions);
-        let keys: BTreeSet<&str> = changes.map(|change| change.key.as_str()).collect();
-        if !keys.is_empty() {
-            let keys = Vec::from_iter(keys).join(", ");
-            findings.push(RunFindingKind::Note.with(format!("changed here: {keys}")));
-        }
-        [findings, coverage.assumed, coverage.not_tested].concat()
-    }
-}
-
-/// The user has allowed a boot that fails, so it does not fail the run. A warning has one line.
-fn as_warning(mut problem: RunFinding) -> RunFinding {
-    problem.text = Vec::from_iter(problem.verdict().lines().map(str::trim)).join("; ");
-    problem.kind = RunFindingKind::Warning;
-    problem
 }

@@ -1,7 +1,10 @@
 //! Runs scenarios, for `run`, `soak` and `tour`: workers take the scenarios from a queue and run them on clusters,
 //! and the reporter collects and writes the results.
 
+#[cfg(feature = "terraform")]
+mod boot;
 mod cluster_slot;
+#[cfg(feature = "terraform")]
 pub mod differences;
 mod from;
 mod history;

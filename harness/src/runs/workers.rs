@@ -447,8 +447,8 @@ async fn complete(
     if let ClusterSource::New { new, .. } = options.clusters
         && let Some(from) = &new.from
     {
-        from.describe(cluster, printer);
-        findings.extend(from.findings(cluster));
+        from.boot.describe(cluster, printer);
+        findings.extend(from.boot.findings(cluster));
     }
     findings.extend(request.findings);
     Ok(RunRequest {

@@ -46,7 +46,10 @@ const LAYERS: [(&str, &[&str]); 4] = [
             "dev_agent",
         ],
     ),
-    ("rehearse_plan", &["lists", "aws", "job_check", "lint"]),
+    (
+        "rehearse_plan",
+        &["lists secret_names", "aws", "job_check", "lint"],
+    ),
 ];
 
 /// A file of source code, without its tests and comments.

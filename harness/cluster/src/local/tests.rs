@@ -58,7 +58,7 @@ impl TestEngine {
     /// Returns one whose images can run the built-in program.
     fn with_built_in() -> Self {
         let engine = Self::new();
-        let output = "Nomad v1.8.3\nUsage: nomad agent\n".to_owned();
+        let output = "Nomad v1.8.3\nFilesystem 1024-blocks\n".to_owned();
         let outputs = vec![("rehearse-version".to_owned(), output)];
         engine.docker.with(|state| state.outputs = outputs);
         engine

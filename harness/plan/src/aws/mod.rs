@@ -58,7 +58,7 @@ pub use self::network::permissions::may_not_describe;
 pub(crate) use self::network::permissions::{place_of_policy, reads_all_parameters};
 pub use self::network::subnets::PossibleSubnet;
 pub use self::roles::other_programs::sets_up_nomad;
-pub use self::secrets::{add_secrets_of_user_data, names_a_secret};
+pub use self::secrets::add_secrets_of_user_data;
 pub use self::text::not_downloaded;
 pub use self::user_data::agent_files::{AgentConfigEntry, MergedAgentConfig, UnparsedAgentFile};
 pub use self::user_data::downloads::image_downloads;

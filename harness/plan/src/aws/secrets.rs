@@ -8,6 +8,7 @@ use rehearse_nomad::secrets::{MASK, RunSecrets, decoded_base64, is_secret_name, 
 use rehearse_terraform::TerraformConfiguration;
 
 use super::AwsCluster;
+use crate::secret_names::names_a_secret;
 
 /// If only the name of a variable suggests a secret, its value must have at least this length.
 const NAMED_CHARS_MIN: usize = 8;
@@ -27,29 +28,6 @@ const SECRET_ATTRIBUTES: &[(&str, &[&str])] = &[
     ("aws_secretsmanager_secret_version", &["secret_string"]),
     ("aws_iam_access_key", &["secret"]),
 ];
-
-/// Returns whether a name, e.g. of a variable, suggests a secret strongly enough for `lint` to report it.
-/// Whether a value may be shown is another question, which `is_secret_name` answers.
-pub fn names_a_secret(name: &str) -> bool {
-    let name = name.to_lowercase();
-    // The path, the identifier or the lifetime of a secret is not secret.
-    let harmless = [
-        "_file", "_path", "_arn", "_id", "_name", "_version", "public", "_length", "_dir",
-        "enabled", "_prefix", "_ttl", "create_",
-    ];
-    let words = [
-        "secret",
-        "token",
-        "password",
-        "private_key",
-        "license",
-        "licence",
-        "gossip_key",
-        "encrypt_key",
-        "encryption_key",
-    ];
-    !harmless.iter().any(|word| name.contains(word)) && words.iter().any(|word| name.contains(word))
-}
 
 /// Returns the values of sensitive variables and of variables with suggestive names, and the secrets that resources
 /// create. A machine's name that contains one counts as unknown, so this guesses less than

@@ -9,14 +9,13 @@ mod job_files;
 mod json;
 mod large_maps;
 mod meaning;
-mod migration;
 mod port_labels;
-mod reach;
 mod recognise;
 mod refused;
 mod sources;
 mod templates;
-mod unknown_values;
+#[cfg_attr(not(feature = "terraform"), path = "no_terraform.rs")]
+mod terraform;
 pub mod unrendered;
 mod versions;
 
@@ -33,7 +32,7 @@ use rehearse_nomad::{advisories, escape};
 use semver::Version;
 use serde::Serialize;
 
-use crate::aws::AwsCluster;
+use self::terraform::AwsCluster;
 
 pub use self::file::read_in_any_encoding;
 pub use self::file::{JobFileReadError, SIZE_MAX, read};
@@ -457,8 +456,7 @@ fn check_body(body: &Body, values: &Values, log: &mut FindingLog<'_>) -> Option<
     if let Some(job) = &job {
         meaning::check_values(body, job, log);
         if let Some(aws) = log.options.aws {
-            reach::check_against_clients(body, job, aws, log);
-            migration::check(&written, aws, log);
+            terraform::check_on_aws(body, &written, job, aws, log);
         }
     }
     job

@@ -1,20 +1,18 @@
 //! Finds jobs where teams keep them: in files, on standard input, in Terraform's `nomad_job` resources, and in packs.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::Arc;
 
 use rehearse_hcl::provenance::LineSites;
 use rehearse_hcl::source::Site;
-use rehearse_hcl::text;
-use rehearse_hcl::value::{Cause, Value, Why};
-use rehearse_jobspec::jobspec::{Values, placeholder_values};
+use rehearse_jobspec::jobspec::Values;
 use rehearse_nomad::listing::{self, ListingDepth, UnreadFileReason};
-use rehearse_terraform::{ReadError, Resource, TerraformConfiguration, VariableInputs};
 
 use super::file::read_in_any_encoding;
-use super::{FilePosition, JobFileReadError, JobFinding, is_job_file, read, unknown_values};
+use super::terraform::{self, ReadError};
+use super::{FilePosition, JobFileReadError, JobFinding, is_job_file, read};
 use crate::job_check::{JobFileError, JobFileToCheck};
 
 /// The text of a job.
@@ -26,9 +24,9 @@ pub struct JobSourceText {
     /// The values of its variables, if another program has rendered it. Those of the command line went to that one.
     pub values: Option<Values>,
     /// The place of its `jobspec` or its template, and those of the job's lines as far as they are known.
-    written: Option<(Site, Option<LineSites>)>,
+    pub(super) written: Option<(Site, Option<LineSites>)>,
     /// For the first file of a folder: the folder, and lines that name what was left out of it.
-    listed: Option<(PathBuf, Vec<String>)>,
+    pub(super) listed: Option<(PathBuf, Vec<String>)>,
     /// The files of Terraform, the directory of the pack, or the template from which it was rendered.
     pub rendered_from: Arc<[PathBuf]>,
 }
@@ -70,8 +68,10 @@ impl JobSourceText {
         }
         let mut jobs = if is_pack(path) {
             of_pack(path, values)?
+        } else if has_terraform_files(path) {
+            terraform::read_jobs(path, values, environment)?
         } else {
-            of_terraform_folder(path, values, environment)?
+            Vec::new()
         };
         if jobs.is_empty() {
             jobs = of_folder(path)?;
@@ -149,78 +149,6 @@ impl JobSourceText {
         }
     }
 
-    /// Returns the job of each `nomad_job` resource, or the place of the resource and why its job is not known.
-    pub(crate) fn of_resources(
-        configuration: &TerraformConfiguration,
-    ) -> Vec<Result<Self, (Site, String)>> {
-        configuration
-            .resources_of_type("nomad_job")
-            .map(|resource| Self::of_resource(configuration, resource, Cause::hint))
-            .collect()
-    }
-
-    fn of_resource(
-        configuration: &TerraformConfiguration,
-        resource: &Resource,
-        hint_for: fn(&Cause) -> String,
-    ) -> Result<Self, (Site, String)> {
-        let jobspec = resource.field("jobspec");
-        if let Some(text) = jobspec.and_then(Value::as_str) {
-            return Ok(Self::of_jobspec(configuration, resource, text));
-        }
-
-        let why = match jobspec.and_then(|value| value.unknown("jobspec")) {
-            Some(unknown) => Cause::all_with_hints(&unknown.causes, hint_for),
-            None => "it has no `jobspec`".to_owned(),
-        };
-        Err((
-            resource.site_of("jobspec"),
-            format!("the job of `{}` is not known: {why}", resource.address),
-        ))
-    }
-
-    /// Returns the job of a resource, with variables in place of the values that only Terraform can know.
-    fn with_unknown_values(
-        configuration: &TerraformConfiguration,
-        resource: &Resource,
-    ) -> Option<Self> {
-        let Some(Value::Unknown(jobspec)) = resource.field("jobspec") else {
-            return None;
-        };
-        Some(Self {
-            text: unknown_values::as_variables(jobspec)?,
-            ..Self::of_jobspec(configuration, resource, jobspec.partial.as_deref()?)
-        })
-    }
-
-    fn of_jobspec(configuration: &TerraformConfiguration, resource: &Resource, text: &str) -> Self {
-        let mut values = Values::default();
-        if let Some(variables) = resource.field("hcl2[0].vars").and_then(Value::attributes) {
-            for (name, value) in variables {
-                let argument = value.to_text().map(|text| (name.clone(), text));
-                values.arguments.extend(argument);
-            }
-        }
-        let site = resource.site_of("jobspec");
-        Self {
-            values: Some(values),
-            written: Some((site, configuration.provenance().of(text))),
-            ..Self::of_file(&resource.address, text.to_owned())
-        }
-    }
-
-    /// Gives it the user's values for those of its variables that have none.
-    fn add_missing_values(&mut self, given: &Values) {
-        let (Some(own), Ok(body)) = (&mut self.values, text::parse_job(&self.text)) else {
-            return;
-        };
-        let missing = BTreeSet::from_iter(placeholder_values(&body, own).into_keys());
-        let mut values = given.for_variables(&missing);
-        values.environment.retain(|name, _| missing.contains(name));
-        values.arguments.append(&mut own.arguments);
-        *own = values;
-    }
-
     /// Returns where a line of the text was written. The first line is 1.
     pub fn site(&self, line: usize) -> Site {
         let Some((whole, lines)) = &self.written else {
@@ -292,61 +220,14 @@ fn is_pack(folder: &Path) -> bool {
     folder.join("metadata.hcl").is_file()
 }
 
-fn of_terraform_folder(
-    folder: &Path,
-    values: &Values,
-    environment: &BTreeMap<String, String>,
-) -> Result<Vec<JobSourceText>, SourceError> {
+fn has_terraform_files(folder: &Path) -> bool {
     let files = listing::files(folder, ListingDepth::Top).unwrap_or_default();
     let mut names = files.iter().map(|path| path.to_string_lossy());
-    if !names.any(|name| {
+    names.any(|name| {
         [".tf", ".tf.json", ".tofu"]
             .iter()
             .any(|end| name.ends_with(end))
-    }) {
-        return Ok(Vec::new());
-    }
-    let mut inputs = VariableInputs {
-        var_files: values
-            .files
-            .iter()
-            .map(|file| PathBuf::from(&file.name))
-            .collect(),
-        environment: environment.clone(),
-        missing_is_unknown: true,
-        ..VariableInputs::default()
-    };
-    let mut configuration = rehearse_terraform::read(folder, &inputs)?;
-    // The other values may be meant for other jobs.
-    inputs.vars.extend(values.arguments.clone());
-    inputs
-        .vars
-        .retain(|(name, _)| configuration.variables.contains_key(name));
-    if !inputs.vars.is_empty() {
-        configuration = rehearse_terraform::read(folder, &inputs)?;
-    }
-    let sources = configuration.sources.iter();
-    let files: Arc<[PathBuf]> = sources.map(|source| source.path.clone()).collect();
-    let mut jobs = Vec::new();
-    for resource in configuration.resources_of_type("nomad_job") {
-        let mut job = match JobSourceText::with_unknown_values(&configuration, resource) {
-            Some(job) => job,
-            None => JobSourceText::of_resource(&configuration, resource, hint_for_variable)
-                .map_err(|(site, why)| SourceError::Unknown { site, why })?,
-        };
-        job.add_missing_values(values);
-        job.rendered_from = Arc::clone(&files);
-        jobs.push(job);
-    }
-    Ok(jobs)
-}
-
-/// The commands for jobs can set Terraform's variables, but none of its other values.
-fn hint_for_variable(cause: &Cause) -> String {
-    match cause.why {
-        Why::NoValue => cause.hint(),
-        _ => String::new(),
-    }
+    })
 }
 
 fn of_pack(folder: &Path, values: &Values) -> Result<Vec<JobSourceText>, SourceError> {

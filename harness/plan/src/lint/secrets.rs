@@ -14,7 +14,7 @@ use rehearse_terraform::resource::Resource;
 
 use super::subject::{Subject, list_names};
 use super::{Hit, LintImpact, LintSeverity, Rule};
-use crate::aws::names_a_secret;
+use crate::secret_names::names_a_secret;
 
 pub(super) const RULES: &[Rule] = &[
     Rule {

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use nomad_harness::deploy::launch::JobInputs;
 use nomad_harness::deploy::read_values;
 use nomad_harness::failure::Failure;
-use nomad_harness::from::values::terraform_environment;
+use nomad_harness::host::terraform_environment;
 use rehearse_jobspec::jobspec::Values;
 use rehearse_scenario::accept::Acceptance;
 use rehearse_scenario::job::adapt::NomadVariables;

@@ -10,9 +10,9 @@ use rehearse_jobspec::types::{Job, Port};
 use rehearse_jobspec::wildcard::Wildcards;
 use rehearse_nomad::spec::Role;
 
-use super::meaning::value_position;
-use super::{FindingLog, JobFindingSeverity, JobFindingSubject};
 use crate::aws::{AwsCluster, MergedAgentConfig, PlannedMachine, RulePeer, words_of};
+use crate::job_check::meaning::{self, value_position};
+use crate::job_check::{FindingLog, JobFindingSeverity, JobFindingSubject};
 
 /// Checks a job's ports and drivers against the machines that run clients.
 pub(super) fn check_against_clients(
@@ -78,7 +78,7 @@ fn check_datacenters(body: &Body, job: &Job, aws: &AwsCluster, log: &mut Finding
             .any(|name| Wildcards::Star.matches(pattern, name))
     });
     // The datacenters may depend on a variable without a value.
-    if wanted.is_empty() || is_available || super::lacks_value(&log.findings) {
+    if wanted.is_empty() || is_available || crate::job_check::lacks_value(&log.findings) {
         return;
     }
     let block = body.get_blocks("job").next();
@@ -115,7 +115,7 @@ const PROGRAMS: [(&str, &[&str]); 4] = [
 /// Reports tasks with drivers that the clients do not seem to have, according to their configuration and user data.
 fn check_drivers(group: &Block, client: &PlannedMachine, log: &mut FindingLog<'_>) {
     for task in group.body.get_blocks("task") {
-        if let Some(driver) = super::meaning::text(task, "driver")
+        if let Some(driver) = meaning::text(task, "driver")
             && let Some((severity, message)) = missing_driver(driver, client)
         {
             let at = value_position(task, "driver");

@@ -1,5 +1,10 @@
 //! The error type of all commands: an error with its causes, a hint, and the exit code.
 
+#[cfg(feature = "live")]
+mod live;
+#[cfg(feature = "terraform")]
+mod terraform;
+
 use std::error::Error;
 use std::fmt;
 
@@ -12,12 +17,6 @@ use rehearse_cluster::local::snapshot::SnapshotError;
 use rehearse_cluster::local::{
     ClusterFolderError, ClusterUnreachable, LifecycleError, OpenError, SweepError, UpError,
 };
-use rehearse_first_boot::BootError;
-use rehearse_first_boot::from_terraform::FromError;
-use rehearse_first_boot::verdict::BootFinding as _;
-use rehearse_live::attach::AttachError;
-use rehearse_live::aws::AwsError;
-use rehearse_live::cluster::{ApiConnectError, AttachmentError, MachineError};
 use rehearse_nomad::client::ApiError;
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::journal::JournalError;
@@ -372,32 +371,6 @@ impl From<DockerError> for Failure {
     }
 }
 
-impl From<BootError> for Failure {
-    fn from(error: BootError) -> Self {
-        match error {
-            BootError::Engine(error) => error.into(),
-            BootError::Docker(error) => error.into(),
-            error @ BootError::Archive(_) => Self::environment(error),
-        }
-    }
-}
-
-impl From<FromError> for Failure {
-    fn from(error: FromError) -> Self {
-        let code = match error {
-            FromError::Refused { .. } | FromError::NoJoin(_) => Exit::NotUp,
-            FromError::Boot(ref finding) | FromError::NoSettings(ref finding)
-                if finding.is_fatal() =>
-            {
-                Exit::NotUp
-            }
-            FromError::Boot(_) | FromError::NoSettings(_) => Exit::Inconclusive,
-            _ => Exit::WrongInput,
-        };
-        Self::new(code, error.hint(), error)
-    }
-}
-
 impl From<EngineError> for Failure {
     fn from(error: EngineError) -> Self {
         Self::new(engine_code(&error), error.hint(), error)
@@ -410,54 +383,12 @@ impl From<SweepError> for Failure {
     }
 }
 
-impl From<AttachError> for Failure {
-    fn from(error: AttachError) -> Self {
-        match error {
-            AttachError::Input { problem, hint } => Self::input(problem).hint(hint),
-            AttachError::Environment { problem, hint } => Self::environment(problem).hint(hint),
-            AttachError::Attachment(error) => error.into(),
-            AttachError::Access(error) => error.into(),
-            AttachError::Aws(error) => error.into(),
-            AttachError::Journal(error) => error.into(),
-        }
-    }
-}
-
-impl From<AttachmentError> for Failure {
-    fn from(error: AttachmentError) -> Self {
-        Self::new(Exit::WrongInput, error.hint(), error)
-    }
-}
-
-impl From<AwsError> for Failure {
-    fn from(error: AwsError) -> Self {
-        Self::new(Exit::MachineProblem, error.hint(), error)
-    }
-}
-
 impl From<JournalError> for Failure {
     fn from(error: JournalError) -> Self {
         match error {
             JournalError::Busy { .. } => Self::input(error),
             error => Self::environment(error),
         }
-    }
-}
-
-impl From<ApiConnectError> for Failure {
-    fn from(error: ApiConnectError) -> Self {
-        Self::new(Exit::WrongInput, error.hint(), error)
-    }
-}
-
-impl From<MachineError> for Failure {
-    fn from(error: MachineError) -> Self {
-        let code = match error {
-            MachineError::Refused(_) | MachineError::NoAgent { .. } => Exit::WrongInput,
-            MachineError::Journal(error) => return error.into(),
-            _ => Exit::MachineProblem,
-        };
-        Self::new(code, error.hint(), error)
     }
 }
 

@@ -5,8 +5,8 @@
 use rehearse_jobspec::jobspec::JobFileBlock;
 use rehearse_nomad::spec::{HTTP_PORT, Transport};
 
-use super::{FindingLog, JobFindingSubject};
 use crate::aws::{AwsCluster, PlannedMachine};
+use crate::job_check::{FindingLog, JobFindingSubject};
 
 /// Reports each `migrate = true`, if a client certainly cannot reach another one.
 pub(super) fn check(file: &JobFileBlock, aws: &AwsCluster, log: &mut FindingLog<'_>) {
