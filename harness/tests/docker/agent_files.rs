@@ -67,7 +67,7 @@ fn nomad_itself_lint_and_the_simulator_refuse_the_same_files() {
                 .arg(&file)
                 .output()
                 .unwrap();
-            let simulator = agent::load_config(std::slice::from_ref(&file)).err();
+            let simulator = agent::check_config(std::slice::from_ref(&file)).err();
             let findings = refusals_of_lint(folder.path());
             if [
                 nomad.status.success(),

@@ -118,7 +118,7 @@ fn read_plan_json(text: &str, folder: &Path) {
 
 fn read_agent_configuration(text: &str, folder: &Path) {
     let path = write(folder, "nomad.hcl", text);
-    drop(agent::load_config(&[path]));
+    drop(agent::check_config(&[path]));
     drop(MergedAgentConfig::of(&[("nomad.hcl".to_owned(), text.to_owned())]).settings());
 }
 
@@ -175,7 +175,7 @@ fn command() -> clap::Command {
 }
 
 fn read_policy(text: &str, _: &Path) {
-    drop(agent::Policy::parse(text));
+    drop(agent::check_policy(text));
 }
 
 fn write(folder: &Path, name: &str, text: &str) -> std::path::PathBuf {

@@ -27,7 +27,7 @@ const ENDS_AT_RELOAD: Version = Version::new(1, 10, 1);
 
 /// Why an agent cannot start.
 #[derive(Debug, thiserror::Error)]
-pub enum AgentError {
+pub(crate) enum AgentError {
     /// The configuration is not valid.
     #[error(transparent)]
     Config(#[from] ConfigError),
@@ -58,7 +58,7 @@ pub enum AgentError {
 }
 
 /// Runs an agent with these configuration files until it receives a signal.
-pub fn run(paths: &[PathBuf]) -> ExitCode {
+pub(crate) fn run(paths: &[PathBuf]) -> ExitCode {
     match start(paths) {
         Ok(code) => code,
         Err(problem) => {

@@ -27,7 +27,7 @@ const RPC_PORT: u16 = 4647;
 
 /// Why a client agent cannot start.
 #[derive(Debug, thiserror::Error)]
-pub enum ClientAgentError {
+pub(crate) enum ClientAgentError {
     /// The configuration is not valid for this machine.
     #[error(transparent)]
     Config(#[from] ConfigError),
@@ -44,7 +44,7 @@ pub enum ClientAgentError {
 
 /// A running client agent. It stops when this is dropped, but the processes of its tasks continue.
 #[derive(Debug)]
-pub struct ClientAgent {
+pub(crate) struct ClientAgent {
     _tasks: JoinSet<()>,
 }
 
@@ -53,7 +53,7 @@ impl ClientAgent {
     ///
     /// # Errors
     /// If its port is in use, its files cannot be used, or its interface does not exist.
-    pub async fn start(
+    pub(crate) async fn start(
         config: &AgentConfig,
         options: &ClientOptions,
         info: AgentInfo,

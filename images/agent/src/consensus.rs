@@ -13,7 +13,7 @@ use crate::state::{Applied, Command, State};
 
 /// The current leader, as known by this server.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Leadership {
+pub(crate) struct Leadership {
     /// The Raft term.
     pub term: u64,
     /// The RPC address of the leader, if it is known.
@@ -25,7 +25,7 @@ pub struct Leadership {
 
 /// A server in the Raft configuration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Peer {
+pub(crate) struct Peer {
     /// The server's UUID (`data_dir/server/node-id`).
     pub id: String,
     /// `server-1.global`, or `(unknown)` if gossip does not know the server.
@@ -42,7 +42,7 @@ pub struct Peer {
 
 /// A member of gossip.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Member {
+pub(crate) struct Member {
     /// `server-1.global`.
     pub name: String,
     /// The gossip address.
@@ -55,7 +55,7 @@ pub struct Member {
 
 /// A change of the Raft configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum PeerChange {
+pub(crate) enum PeerChange {
     /// Adds a server as a non-voter, which gets the log.
     Add {
         id: String,
@@ -70,7 +70,7 @@ pub enum PeerChange {
 
 /// A request to read or change the gossip keys of a server.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct KeyRequest {
+pub(crate) struct KeyRequest {
     /// `list`, `install`, `use` or `remove`.
     pub verb: String,
     /// The key in base64; empty for `list`.
@@ -86,7 +86,7 @@ impl std::fmt::Debug for KeyRequest {
 
 /// The functions of this server's gossip.
 #[async_trait]
-pub trait Membership: Send + Sync + 'static {
+pub(crate) trait Membership: Send + Sync + 'static {
     /// Joins the servers at these addresses. Returns how many answered, and the errors of the others.
     async fn join(&self, addresses: Vec<String>) -> (usize, Vec<String>);
     /// Marks a failed member as left. With `prune`, it is removed completely.
@@ -97,7 +97,7 @@ pub trait Membership: Send + Sync + 'static {
 
 /// Why a command or a read was not confirmed.
 #[derive(Debug, thiserror::Error)]
-pub enum ConsensusError {
+pub(crate) enum ConsensusError {
     /// This server is not the leader. The value is the leader's RPC address, if it is known.
     #[error("not the leader")]
     NotLeader(Option<SocketAddr>),
@@ -111,7 +111,7 @@ pub enum ConsensusError {
 
 /// The replicated state, from the view of one server.
 #[async_trait]
-pub trait Consensus: Send + Sync + 'static {
+pub(crate) trait Consensus: Send + Sync + 'static {
     /// Returns the state of this server. This is cheap, but the state may be older than the leader's.
     fn snapshot(&self) -> Arc<State>;
     /// Returns the last applied index and its changes, for blocking queries.

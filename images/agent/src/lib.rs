@@ -52,12 +52,11 @@ mod state;
 #[path = "../../tools/src/test_ports.rs"]
 mod test_ports;
 
+use std::error::Error;
+use std::path::PathBuf;
 use std::process::ExitCode;
 
 use rehearse_tools::program::{self, Part};
-
-pub use self::acl::Policy;
-pub use self::config::load as load_config;
 
 /// Converts a count of `statvfs`, which has 32 bits on macOS.
 fn wide(count: impl Into<u64>) -> u64 {
@@ -76,4 +75,16 @@ pub fn main(args: &[String]) -> ExitCode {
         ("config", command_line::run_config),
     ];
     program::main_with(&simulator, args)
+}
+
+/// Checks whether the agent accepts these configuration files.
+pub fn check_config(paths: &[PathBuf]) -> Result<(), Box<dyn Error + Send + Sync>> {
+    config::load(paths)?;
+    Ok(())
+}
+
+/// Checks whether the agent accepts the rules of an ACL policy.
+pub fn check_policy(rules: &str) -> Result<(), Box<dyn Error + Send + Sync>> {
+    acl::Policy::parse(rules)?;
+    Ok(())
 }

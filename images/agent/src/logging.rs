@@ -20,10 +20,10 @@ use tracing_subscriber::util::SubscriberInitExt;
 const FOREIGN: [&str; 6] = ["openraft", "foca", "hyper", "hyper_util", "rustls", "axum"];
 
 /// Changes the level of the log while it is running.
-pub type Levels = reload::Handle<Targets, tracing_subscriber::Registry>;
+pub(crate) type Levels = reload::Handle<Targets, tracing_subscriber::Registry>;
 
 /// Starts the log with one of Nomad's levels. It must only be called once.
-pub fn start(level: &str) -> Levels {
+pub(crate) fn start(level: &str) -> Levels {
     let (filter, levels) = reload::Layer::new(targets(level));
     let lines = tracing_subscriber::fmt::layer()
         .with_ansi(false)
@@ -37,14 +37,14 @@ pub fn start(level: &str) -> Levels {
 }
 
 /// Changes the level.
-pub fn set_level(levels: &Levels, level: &str) {
+pub(crate) fn set_level(levels: &Levels, level: &str) {
     if let Err(problem) = levels.reload(targets(level)) {
         tracing::error!(target: "agent", %problem, "cannot change the log level");
     }
 }
 
 /// Prints a line without the format of the log, as Nomad does before its log starts.
-pub fn print(text: &str) {
+pub(crate) fn print(text: &str) {
     // If standard output is closed, there is no other place for the text.
     drop(writeln!(std::io::stdout(), "{text}"));
 }

@@ -24,13 +24,13 @@ use crate::http::{AgentInfo, Context, Forward, ForwardError, Settings};
 use crate::state::{Applied, Command, State};
 
 /// The address of this server.
-pub const OWN: &str = "10.0.0.1:4647";
+pub(crate) const OWN: &str = "10.0.0.1:4647";
 
 /// The address of another server.
-pub const OTHER: &str = "10.0.0.2:4647";
+pub(crate) const OTHER: &str = "10.0.0.2:4647";
 
 /// A replicated state with a single replica.
-pub struct Solo {
+pub(crate) struct Solo {
     state: Mutex<Arc<State>>,
     applied: watch::Sender<u64>,
     leadership: watch::Sender<Leadership>,
@@ -40,7 +40,7 @@ pub struct Solo {
 }
 
 impl Solo {
-    pub fn leading() -> Arc<Self> {
+    pub(crate) fn leading() -> Arc<Self> {
         let own = OWN.parse().unwrap();
         Self::with(Leadership {
             term: 2,
@@ -49,7 +49,7 @@ impl Solo {
         })
     }
 
-    pub fn with(leadership: Leadership) -> Arc<Self> {
+    pub(crate) fn with(leadership: Leadership) -> Arc<Self> {
         let tags = [
             ("id", "id-1"),
             ("build", "2.0.5"),
@@ -73,7 +73,7 @@ impl Solo {
     }
 
     /// Sets the leader, as an election does.
-    pub fn elect(&self, leader: Option<&str>) {
+    pub(crate) fn elect(&self, leader: Option<&str>) {
         self.leadership.send_modify(|now| {
             now.term += 1;
             now.leader = leader.map(|leader| leader.parse().unwrap());
@@ -170,7 +170,7 @@ impl Consensus for Solo {
 
 /// Simulated failures of a server that receives a request.
 #[derive(Clone, Copy, Debug)]
-pub enum RelayFailure {
+pub(crate) enum RelayFailure {
     /// It never answers.
     Silence,
     /// It dies while it processes the request.
@@ -178,7 +178,7 @@ pub enum RelayFailure {
 }
 
 /// Returns the server `id-N` at `10.0.0.N`. It is a voter.
-pub fn peer(n: u8) -> Peer {
+pub(crate) fn peer(n: u8) -> Peer {
     Peer {
         id: format!("id-{n}"),
         name: format!("server-{n}.global"),
@@ -191,7 +191,7 @@ pub fn peer(n: u8) -> Peer {
 
 /// Answers forwarded requests with a response that the test sets, and records them.
 #[derive(Default)]
-pub struct Relay {
+pub(crate) struct Relay {
     pub asked: Mutex<Vec<(SocketAddr, String, HeaderMap)>>,
     /// The failures of the next requests, in this order.
     pub troubles: Mutex<Vec<RelayFailure>>,
@@ -229,7 +229,7 @@ impl Forward for Relay {
 }
 
 /// A server under test: API, RPC routes, and the leader's tasks, if they were started.
-pub struct Server {
+pub(crate) struct Server {
     pub solo: Arc<Solo>,
     pub relay: Arc<Relay>,
     pub ctx: Context,
@@ -248,19 +248,19 @@ impl Drop for Server {
 
 /// A response.
 #[derive(Debug)]
-pub struct Answer {
+pub(crate) struct Answer {
     pub status: StatusCode,
     pub headers: HeaderMap,
     pub text: String,
 }
 
 impl Answer {
-    pub fn json(&self) -> Value {
+    pub(crate) fn json(&self) -> Value {
         assert_eq!(self.status, StatusCode::OK, "{}", self.text);
         serde_json::from_str(&self.text).unwrap()
     }
 
-    pub fn index(&self) -> u64 {
+    pub(crate) fn index(&self) -> u64 {
         self.headers["x-nomad-index"]
             .to_str()
             .unwrap()
@@ -268,19 +268,19 @@ impl Answer {
             .unwrap()
     }
 
-    pub fn refusal(&self) -> (u16, &str) {
+    pub(crate) fn refusal(&self) -> (u16, &str) {
         (self.status.as_u16(), self.text.as_str())
     }
 }
 
 impl Server {
     /// Returns a leader without ACLs.
-    pub fn leading() -> Self {
+    pub(crate) fn leading() -> Self {
         Self::new(Solo::leading(), Settings::default())
     }
 
     /// Returns a leader with bootstrapped ACLs. `token` is its management token.
-    pub async fn secured() -> Self {
+    pub(crate) async fn secured() -> Self {
         let settings = Settings {
             acl_enabled: true,
             ..Settings::default()
@@ -291,7 +291,7 @@ impl Server {
         server
     }
 
-    pub fn new(solo: Arc<Solo>, settings: Settings) -> Self {
+    pub(crate) fn new(solo: Arc<Solo>, settings: Settings) -> Self {
         let relay = Arc::new(Relay::default());
         let agent = AgentInfo {
             name: "server-1".to_owned(),
@@ -318,35 +318,35 @@ impl Server {
     }
 
     /// Starts the leader's tasks.
-    pub fn on_duty(mut self) -> Self {
+    pub(crate) fn on_duty(mut self) -> Self {
         self.leader_tasks = Some(crate::leader::start(self.ctx.clone()));
         self
     }
 
-    pub fn state(&self) -> Arc<State> {
+    pub(crate) fn state(&self) -> Arc<State> {
         self.solo.snapshot()
     }
 
     /// Returns the API, for responses that are not text.
-    pub fn router(&self) -> Router {
+    pub(crate) fn router(&self) -> Router {
         self.router.clone()
     }
 
-    pub async fn get(&self, path: &str) -> Answer {
+    pub(crate) async fn get(&self, path: &str) -> Answer {
         self.call(Method::GET, path, Body::empty()).await
     }
 
-    pub async fn put(&self, path: &str, body: &Value) -> Answer {
+    pub(crate) async fn put(&self, path: &str, body: &Value) -> Answer {
         self.call(Method::PUT, path, Body::from(body.to_string()))
             .await
     }
 
-    pub async fn delete(&self, path: &str) -> Answer {
+    pub(crate) async fn delete(&self, path: &str) -> Answer {
         self.call(Method::DELETE, path, Body::empty()).await
     }
 
     /// Sends a client's request, as the RPC listener receives it.
-    pub async fn rpc(&self, path: &str, body: &Value) -> Answer {
+    pub(crate) async fn rpc(&self, path: &str, body: &Value) -> Answer {
         let request = Request::post(path)
             .header("content-type", "application/json")
             .body(Body::from(body.to_string()))
@@ -362,7 +362,7 @@ impl Server {
         self.send(request.body(body).unwrap()).await
     }
 
-    pub async fn send(&self, request: Request<Body>) -> Answer {
+    pub(crate) async fn send(&self, request: Request<Body>) -> Answer {
         let response = self.router.clone().oneshot(request).await.unwrap();
         let (parts, body) = response.into_parts();
         let bytes = body.collect().await.unwrap().to_bytes();
@@ -374,7 +374,7 @@ impl Server {
     }
 
     /// Registers a node that is ready, and returns its ID.
-    pub async fn add_node(&self, name: &str) -> String {
+    pub(crate) async fn add_node(&self, name: &str) -> String {
         let node = node(name);
         let id = node.id.clone();
         let reply = self.rpc("/client/register", &json!({ "node": node })).await;
@@ -383,13 +383,13 @@ impl Server {
         id
     }
 
-    pub async fn heartbeat(&self, id: &str) -> Answer {
+    pub(crate) async fn heartbeat(&self, id: &str) -> Answer {
         let beat = json!({ "node_id": id, "secret_id": format!("secret-{id}"), "status": "ready" });
         self.rpc("/client/heartbeat", &beat).await
     }
 
     /// Waits until the state matches; fails with `what` after ten seconds.
-    pub async fn until(&self, what: &str, wanted: impl Fn(&State) -> bool) -> Arc<State> {
+    pub(crate) async fn until(&self, what: &str, wanted: impl Fn(&State) -> bool) -> Arc<State> {
         let mut applied = self.solo.applied();
         let holds = async {
             loop {
@@ -408,7 +408,7 @@ impl Server {
 }
 
 /// Returns a node with resources for a few tasks. Its secret is `secret-ID`.
-pub fn node(name: &str) -> Node {
+pub(crate) fn node(name: &str) -> Node {
     let id = uuid::Uuid::new_v4().to_string();
     let driver = DriverInfo {
         detected: true,
@@ -444,7 +444,7 @@ pub fn node(name: &str) -> Node {
 }
 
 /// Returns a service with `count` allocations, as clients submit it.
-pub fn service(count: i64) -> Value {
+pub(crate) fn service(count: i64) -> Value {
     json!({
         "ID": "web",
         "Name": "web",

@@ -14,7 +14,7 @@ use rehearse_jobspec::types::{AclToken, TokenType};
 use rehearse_tools::plant::{self, Plant};
 
 use crate::state::State;
-pub use policy::{Level, Policy, PolicyError};
+pub(crate) use policy::{Level, Policy, PolicyError};
 
 /// The name of the policy for requests without a token.
 const ANONYMOUS: &str = "anonymous";
@@ -22,11 +22,11 @@ const ANONYMOUS: &str = "anonymous";
 /// There is no token with the secret of the request (403 `Permission denied` in Nomad's API).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("ACL token not found")]
-pub struct UnknownToken;
+pub(crate) struct UnknownToken;
 
 /// The permissions of a request.
 #[derive(Clone, Debug)]
-pub struct Acl {
+pub(crate) struct Acl {
     token: Option<Arc<AclToken>>,
     power: Power,
 }
@@ -41,7 +41,7 @@ enum Power {
 
 impl Acl {
     /// Returns the permissions if ACLs are disabled.
-    pub fn disabled() -> Self {
+    pub(crate) fn disabled() -> Self {
         Self {
             token: None,
             power: Power::All,
@@ -53,7 +53,7 @@ impl Acl {
     ///
     /// # Errors
     /// If there is no such token, or it has expired.
-    pub fn of(state: &State, secret: &str, now: Nanos) -> Result<Self, UnknownToken> {
+    pub(crate) fn of(state: &State, secret: &str, now: Nanos) -> Result<Self, UnknownToken> {
         if secret.is_empty() {
             return Ok(Self {
                 token: None,
@@ -77,27 +77,27 @@ impl Acl {
     }
 
     /// Returns the token, if the request has one.
-    pub fn token(&self) -> Option<&Arc<AclToken>> {
+    pub(crate) fn token(&self) -> Option<&Arc<AclToken>> {
         self.token.as_ref()
     }
 
     /// Returns whether everything is allowed.
-    pub fn is_management(&self) -> bool {
+    pub(crate) fn is_management(&self) -> bool {
         matches!(self.power, Power::All)
     }
 
     /// Returns whether a capability (`read-job`, `submit-job`, ...) is allowed in a namespace.
-    pub fn allows(&self, namespace: &str, capability: &str) -> bool {
+    pub(crate) fn allows(&self, namespace: &str, capability: &str) -> bool {
         self.may(|rules| rules.holds(namespace, capability) && !rules.holds(namespace, "deny"))
     }
 
     /// Returns whether anything is allowed in a namespace.
-    pub fn sees(&self, namespace: &str) -> bool {
+    pub(crate) fn sees(&self, namespace: &str) -> bool {
         self.may(|rules| rules.names(namespace) && !rules.holds(namespace, "deny"))
     }
 
     /// Returns whether a capability (`list`, `read`, `write`, `destroy`) is allowed for a variable.
-    pub fn variable(&self, namespace: &str, path: &str, capability: &str) -> bool {
+    pub(crate) fn variable(&self, namespace: &str, path: &str, capability: &str) -> bool {
         self.may(|rules| {
             let holds = |wanted: &str| rules.holds_variable(namespace, path, wanted);
             holds(capability) && !holds("deny")
@@ -105,22 +105,22 @@ impl Acl {
     }
 
     /// Returns whether a capability is allowed for any variable of a namespace.
-    pub fn any_variable(&self, namespace: &str, capability: &str) -> bool {
+    pub(crate) fn any_variable(&self, namespace: &str, capability: &str) -> bool {
         self.may(|rules| rules.holds_some_variable(namespace, capability))
     }
 
     /// Returns whether nodes may be read or changed.
-    pub fn node(&self, wanted: Level) -> bool {
+    pub(crate) fn node(&self, wanted: Level) -> bool {
         self.may(|rules| rules.node >= wanted)
     }
 
     /// Returns whether agents may be read or changed.
-    pub fn agent(&self, wanted: Level) -> bool {
+    pub(crate) fn agent(&self, wanted: Level) -> bool {
         self.may(|rules| rules.agent >= wanted)
     }
 
     /// Returns whether the operator's endpoints may be read or used.
-    pub fn operator(&self, wanted: Level) -> bool {
+    pub(crate) fn operator(&self, wanted: Level) -> bool {
         self.may(|rules| rules.operator >= wanted)
     }
 
@@ -133,7 +133,7 @@ impl Acl {
 }
 
 /// Returns the names of a token's policies: its own, and those of its existing roles.
-pub fn policies_of<'a>(state: &'a State, token: &'a AclToken) -> BTreeSet<&'a str> {
+pub(crate) fn policies_of<'a>(state: &'a State, token: &'a AclToken) -> BTreeSet<&'a str> {
     let links = token.roles.iter().flatten();
     let roles = links.filter_map(|link| state.acl_roles.get(&link.id));
     let own = token.policies.iter().flatten().map(String::as_str);

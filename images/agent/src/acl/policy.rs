@@ -7,7 +7,7 @@ use rehearse_jobspec::wildcard::Wildcards;
 
 /// A level of permission.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Level {
+pub(crate) enum Level {
     /// There is no rule.
     #[default]
     None,
@@ -22,7 +22,7 @@ pub enum Level {
 /// The rules are not valid.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("failed to parse ACL policy: {0}")]
-pub struct PolicyError(String);
+pub(crate) struct PolicyError(String);
 
 /// The capabilities of `policy = "read"` for a namespace (`acl/policy.go`).
 const READ: &[&str] = &[
@@ -71,7 +71,7 @@ const IGNORED: &[&str] = &["quota", "host_volume", "plugin", "node_pool"];
 
 /// The rules of a policy.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Policy {
+pub(crate) struct Policy {
     /// The namespace's name or a pattern with `*`, and the allowed capabilities.
     namespaces: Vec<Namespace>,
     /// The namespace's name or pattern, the pattern of a path, and the allowed capabilities.
@@ -89,7 +89,7 @@ impl Policy {
     ///
     /// # Errors
     /// If the text is not valid HCL, or if Nomad does not support a block, key or value.
-    pub fn parse(rules: &str) -> Result<Self, PolicyError> {
+    pub(crate) fn parse(rules: &str) -> Result<Self, PolicyError> {
         let body: hcl::Body = text::parse_body(rules)
             .map_err(|error| PolicyError(error.to_string()))?
             .into();
@@ -117,7 +117,7 @@ impl Policy {
     }
 
     /// Adds the rules of another policy. Rules for the same name are combined.
-    pub fn join(&mut self, other: Self) {
+    pub(crate) fn join(&mut self, other: Self) {
         for (name, held) in other.namespaces {
             let known = self.namespaces.iter_mut().find(|known| known.0 == name);
             match known {
@@ -148,14 +148,14 @@ impl Policy {
 
     /// Returns whether `capability` is allowed in `namespace`. This is decided by the rule with this
     /// name, or by the pattern whose `*` matches the fewest characters.
-    pub fn holds(&self, namespace: &str, capability: &str) -> bool {
+    pub(crate) fn holds(&self, namespace: &str, capability: &str) -> bool {
         self.closest(namespace)
             .is_some_and(|(_, held)| held.contains(capability))
     }
 
     /// Returns whether `capability` is allowed for the variable at `path`. This is decided by the rule
     /// for this namespace and path, or by the patterns whose `*` match the fewest characters together.
-    pub fn holds_variable(&self, namespace: &str, path: &str, capability: &str) -> bool {
+    pub(crate) fn holds_variable(&self, namespace: &str, path: &str, capability: &str) -> bool {
         let rules = self.variables_of(namespace);
         let fitting = rules.filter(|(_, pattern, _)| Wildcards::Star.matches(pattern, path));
         let literal_length = |pattern: &str| pattern.chars().filter(|c| *c != '*').count();
@@ -167,7 +167,7 @@ impl Policy {
     }
 
     /// Returns whether `capability` is allowed for any variable of a namespace.
-    pub fn holds_some_variable(&self, namespace: &str, capability: &str) -> bool {
+    pub(crate) fn holds_some_variable(&self, namespace: &str, capability: &str) -> bool {
         self.variables_of(namespace)
             .any(|(_, _, held)| held.contains(capability))
     }
@@ -181,7 +181,7 @@ impl Policy {
     }
 
     /// Returns whether there is a rule for a namespace.
-    pub fn names(&self, namespace: &str) -> bool {
+    pub(crate) fn names(&self, namespace: &str) -> bool {
         self.closest(namespace).is_some()
     }
 

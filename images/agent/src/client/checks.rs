@@ -33,7 +33,7 @@ const MAX_OUTPUT: usize = 3 << 10;
 /// The last result of a check.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "PascalCase")]
-pub struct CheckResult {
+pub(crate) struct CheckResult {
     #[serde(rename = "ID")]
     pub id: String,
     /// `healthiness`, or `readiness` if deployments do not wait for it.

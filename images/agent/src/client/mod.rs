@@ -11,7 +11,7 @@
 mod allocs;
 mod checks;
 mod events;
-pub mod files;
+pub(crate) mod files;
 mod fingerprint;
 mod health;
 mod identity;
@@ -38,17 +38,17 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
 use crate::drivers::docker::Docker;
-pub use allocs::AllocRequestError;
+pub(crate) use allocs::AllocRequestError;
 use allocs::Allocs;
-pub use checks::CheckResult;
+pub(crate) use checks::CheckResult;
 use identity::Identity;
 use registration::Registration;
-pub use runner::View;
+pub(crate) use runner::View;
 use store::Store;
 
 /// The client's configuration. The agent fills it from its configuration files.
 #[derive(Clone, Debug)]
-pub struct ClientConfig {
+pub(crate) struct ClientConfig {
     /// `data_dir`. The client uses its subfolders `client/` and `alloc/`.
     pub data_dir: PathBuf,
     /// Node name.
@@ -83,7 +83,7 @@ pub struct ClientConfig {
 
 /// The servers' answer to a registration or heartbeat.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct HeartbeatReply {
+pub(crate) struct HeartbeatReply {
     /// How long the node stays ready without another heartbeat.
     pub ttl: Duration,
     /// RPC addresses of all servers known to gossip.
@@ -92,7 +92,7 @@ pub struct HeartbeatReply {
 
 /// An error from the servers.
 #[derive(Debug, thiserror::Error)]
-pub enum ServersError {
+pub(crate) enum ServersError {
     /// No server could be reached, or there is no leader.
     #[error("{0}")]
     Unavailable(String),
@@ -103,7 +103,7 @@ pub enum ServersError {
 
 /// The requests of a client to the servers.
 #[async_trait]
-pub trait Servers: Send + Sync + 'static {
+pub(crate) trait Servers: Send + Sync + 'static {
     /// Registers the node, also repeatedly.
     async fn register(&self, node: &Node) -> Result<HeartbeatReply, ServersError>;
     /// Sends a heartbeat, which sets the node's status.
@@ -141,7 +141,7 @@ pub trait Servers: Send + Sync + 'static {
 
 /// Why the client could not start.
 #[derive(Debug, thiserror::Error)]
-pub enum StartError {
+pub(crate) enum StartError {
     /// One of its own files could not be read or written.
     #[error("client state: cannot {action} `{}`", path.display())]
     State {
@@ -157,7 +157,7 @@ pub enum StartError {
 
 /// The client's part of the agent's `stats`.
 #[derive(Clone, Debug, Default)]
-pub struct ClientStats {
+pub(crate) struct ClientStats {
     /// RPC addresses from the servers' last answer.
     pub known_servers: Vec<SocketAddr>,
     /// The number of allocations on this node that are not garbage.
@@ -169,7 +169,7 @@ pub struct ClientStats {
 }
 
 /// A running client. Dropping it stops its background work, but not the processes of tasks.
-pub struct Client {
+pub(crate) struct Client {
     identity: Identity,
     alloc_root: PathBuf,
     allocs: Arc<Allocs>,
@@ -185,7 +185,10 @@ impl Client {
     ///
     /// # Errors
     /// If `data_dir` cannot be used.
-    pub fn start(config: ClientConfig, servers: Arc<dyn Servers>) -> Result<Self, StartError> {
+    pub(crate) fn start(
+        config: ClientConfig,
+        servers: Arc<dyn Servers>,
+    ) -> Result<Self, StartError> {
         let client_dir = config.data_dir.join("client");
         let identity = Identity::load(&client_dir)?;
         let alloc_root = config.data_dir.join("alloc");
@@ -246,12 +249,12 @@ impl Client {
         })
     }
 
-    pub fn node_id(&self) -> &str {
+    pub(crate) fn node_id(&self) -> &str {
         &self.identity.node_id
     }
 
     /// Returns the data for `agent/self`.
-    pub fn stats(&self) -> ClientStats {
+    pub(crate) fn stats(&self) -> ClientStats {
         let stats = self.stats.lock().unwrap_or_else(PoisonError::into_inner);
         ClientStats {
             num_allocations: self.allocs.count(),
@@ -260,24 +263,24 @@ impl Client {
     }
 
     /// Returns the directory of an allocation (`alloc/logs/<task>.stdout.0`, `<task>/local`, ...).
-    pub fn alloc_dir(&self, alloc_id: &str) -> PathBuf {
+    pub(crate) fn alloc_dir(&self, alloc_id: &str) -> PathBuf {
         self.alloc_root.join(alloc_id)
     }
 
     /// Returns the state of an allocation; `None` if it is not on this node.
-    pub fn allocation(&self, alloc_id: &str) -> Option<View> {
+    pub(crate) fn allocation(&self, alloc_id: &str) -> Option<View> {
         self.allocs.view(alloc_id)
     }
 
     /// Returns the last results of the health checks of an allocation's services, by their IDs; `None`
     /// if it is not on this node.
-    pub fn checks(&self, alloc_id: &str) -> Option<BTreeMap<String, CheckResult>> {
+    pub(crate) fn checks(&self, alloc_id: &str) -> Option<BTreeMap<String, CheckResult>> {
         Some(self.allocs.view(alloc_id)?.checks)
     }
 
     /// Returns the resources that an allocation's tasks use, in the format of Nomad's
     /// `AllocResourceUsage`; `None` if it is not on this node.
-    pub async fn usage(&self, alloc_id: &str) -> Option<serde_json::Value> {
+    pub(crate) async fn usage(&self, alloc_id: &str) -> Option<serde_json::Value> {
         let view = self.allocs.view(alloc_id)?;
         let mut container_usage = BTreeMap::new();
         if let Some(docker) = &self.allocs.docker {
@@ -294,12 +297,12 @@ impl Client {
     }
 
     /// Returns the resources that the machine uses, in the format of Nomad's `HostStats`.
-    pub fn host_usage(&self) -> serde_json::Value {
+    pub(crate) fn host_usage(&self) -> serde_json::Value {
         usage::host(&self.alloc_root)
     }
 
     /// Returns the node's secret, with which it authenticates its connections to servers.
-    pub fn secret_id(&self) -> &str {
+    pub(crate) fn secret_id(&self) -> &str {
         &self.identity.secret_id
     }
 
@@ -307,7 +310,7 @@ impl Client {
     ///
     /// # Errors
     /// If the allocation or task is not on this node, or the allocation has ended.
-    pub fn restart(
+    pub(crate) fn restart(
         &self,
         alloc_id: &str,
         task: Option<&str>,
@@ -325,7 +328,7 @@ impl Client {
     ///
     /// # Errors
     /// The same as [`Client::restart`].
-    pub fn signal(
+    pub(crate) fn signal(
         &self,
         alloc_id: &str,
         task: Option<&str>,

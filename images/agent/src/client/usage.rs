@@ -124,7 +124,7 @@ fn container_usage(stats: &Value) -> ResourceUsage {
 
 /// Returns Nomad's `AllocResourceUsage`. `tasks` contains the process groups of tasks, `containers` the
 /// engine's data about tasks in containers.
-pub fn allocation<'a>(
+pub(crate) fn allocation<'a>(
     tasks: impl Iterator<Item = (&'a str, i32)>,
     containers: &BTreeMap<&str, Value>,
     mhz: f64,
@@ -156,7 +156,7 @@ pub fn allocation<'a>(
 }
 
 /// Returns Nomad's `HostStats`, with the disk that contains `data_dir`.
-pub fn host(data_dir: &Path) -> Value {
+pub(crate) fn host(data_dir: &Path) -> Value {
     let now = clock::now();
     let seconds = Duration::from_secs_f64(uptime()).as_secs();
     let disk = disk(data_dir);

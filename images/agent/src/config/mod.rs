@@ -24,7 +24,7 @@ use reader::ConfigRemarks;
 
 /// The addresses of an agent's services.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Addresses {
+pub(crate) struct Addresses {
     /// The HTTP API.
     pub http: SocketAddr,
     pub rpc: SocketAddr,
@@ -34,7 +34,7 @@ pub struct Addresses {
 
 /// The content of all files, with Nomad's defaults.
 #[derive(Clone, Debug)]
-pub struct AgentConfig {
+pub(crate) struct AgentConfig {
     /// `name`; the default is the name of the host.
     pub name: String,
     pub region: String,
@@ -67,7 +67,7 @@ pub struct AgentConfig {
 
 /// The `server` block.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct ServerOptions {
+pub(crate) struct ServerOptions {
     /// `bootstrap_expect`; 0 if the server never bootstraps.
     pub bootstrap_expect: u64,
     /// `encrypt`, decoded: 16, 24 or 32 bytes.
@@ -87,7 +87,7 @@ pub struct ServerOptions {
 
 /// The `client` block.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct ClientOptions {
+pub(crate) struct ClientOptions {
     /// The servers as in the file: `servers`, then those of `server_join`.
     pub servers: Vec<String>,
     pub node_class: String,
@@ -105,7 +105,7 @@ pub struct ClientOptions {
 
 /// The `autopilot` block. Missing values get the defaults of autopilot.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct AutopilotOptions {
+pub(crate) struct AutopilotOptions {
     pub cleanup_dead_servers: Option<bool>,
     pub last_contact_threshold: Option<Duration>,
     pub max_trailing_logs: Option<u64>,
@@ -116,7 +116,7 @@ pub struct AutopilotOptions {
 /// The files are not valid. The text contains one problem per line.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{}", .0.join("\n"))]
-pub struct ConfigError(
+pub(crate) struct ConfigError(
     /// The lines with file, position and problem.
     pub Vec<String>,
 );
@@ -125,7 +125,7 @@ pub struct ConfigError(
 ///
 /// # Errors
 /// All problems in the files.
-pub fn load(paths: &[PathBuf]) -> Result<AgentConfig, ConfigError> {
+pub(crate) fn load(paths: &[PathBuf]) -> Result<AgentConfig, ConfigError> {
     let mut problems = Vec::new();
     let mut merged = Block::default();
     for path in paths {
@@ -231,7 +231,7 @@ impl ClientOptions {
     ///
     /// # Errors
     /// If the interface does not exist, or has no IPv4 address.
-    pub fn task_ip(&self, advertised: SocketAddr) -> Result<Ipv4Addr, ConfigError> {
+    pub(crate) fn task_ip(&self, advertised: SocketAddr) -> Result<Ipv4Addr, ConfigError> {
         let found = match &self.network_interface {
             Some(name) if name != "lo" || !advertised.ip().is_loopback() => {
                 address::of_interface(name)

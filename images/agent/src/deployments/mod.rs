@@ -27,7 +27,7 @@ const NO_PROGRESS: &str = "Failed due to progress deadline";
 
 /// The commands of the watcher, and when it must be called again at the latest.
 #[derive(Debug, Default)]
-pub struct Advance {
+pub(crate) struct Advance {
     /// The commands, in order.
     pub commands: Vec<Command>,
     /// The next deadline ([`Nanos`] since 1970); `None` if it only has to be called after a change.
@@ -35,7 +35,7 @@ pub struct Advance {
 }
 
 /// Checks all active deployments.
-pub fn advance(state: &State, now: Nanos) -> Advance {
+pub(crate) fn advance(state: &State, now: Nanos) -> Advance {
     let mut wanted = Advance::default();
     for deployment in state.deployments.values().filter(|d| d.status.is_active()) {
         advance_one(state, deployment, now, &mut wanted);
@@ -47,7 +47,7 @@ pub fn advance(state: &State, now: Nanos) -> Advance {
 /// version to which the job is reverted, if `rollback` is true (a failing group has `auto_revert`).
 ///
 /// `description` is one of Nomad's reasons. The result for the job is appended to it.
-pub fn failure_command(
+pub(crate) fn failure_command(
     state: &State,
     deployment: &Deployment,
     description: &str,
@@ -82,7 +82,11 @@ pub fn failure_command(
 }
 
 /// Returns the watcher's evaluation for the deployment's job; `None` if the job does not exist.
-pub fn watcher_eval(state: &State, deployment: &Deployment, now: Nanos) -> Option<Evaluation> {
+pub(crate) fn watcher_eval(
+    state: &State,
+    deployment: &Deployment,
+    now: Nanos,
+) -> Option<Evaluation> {
     let job = state.job(&deployment.namespace, &deployment.job_id)?;
     let mut rng = EvalRng::new(&deployment.id, state.index, now);
     Some(Evaluation {

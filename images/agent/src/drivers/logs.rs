@@ -9,7 +9,7 @@ use tokio::io::{AsyncRead, AsyncReadExt as _};
 
 /// How a task's output is stored.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Rotation {
+pub(crate) struct Rotation {
     /// The number of files for each stream.
     pub max_files: usize,
     /// The maximum size of each file in bytes.

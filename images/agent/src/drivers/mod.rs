@@ -1,8 +1,8 @@
 //! Task drivers: `raw_exec` starts processes, `docker` starts containers with the client's engine.
 
-pub mod docker;
+pub(crate) mod docker;
 mod logs;
-pub mod raw_exec;
+pub(crate) mod raw_exec;
 
 use nix::sys::signal::Signal;
 use serde::{Deserialize, Serialize};
@@ -12,7 +12,7 @@ use raw_exec::Exit;
 /// Data to find a running task again after a restart of the agent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(untagged)]
-pub enum TaskHandle {
+pub(crate) enum TaskHandle {
     Process(rehearse_tools::proc::ProcessHandle),
     /// A container. It also provides the exit code.
     Container(docker::ContainerHandle),
@@ -20,7 +20,7 @@ pub enum TaskHandle {
 
 impl TaskHandle {
     /// Returns whether the task can be taken over.
-    pub fn is_recoverable(&self) -> bool {
+    pub(crate) fn is_recoverable(&self) -> bool {
         match self {
             Self::Process(process) => process.is_alive(),
             Self::Container(_) => true,
@@ -28,7 +28,7 @@ impl TaskHandle {
     }
 }
 
-pub enum RunningTask {
+pub(crate) enum RunningTask {
     /// Of `raw_exec`.
     Process(raw_exec::Process),
     /// Of `docker`.
@@ -37,7 +37,7 @@ pub enum RunningTask {
 
 impl RunningTask {
     /// Returns the data to find it again.
-    pub fn handle(&self) -> TaskHandle {
+    pub(crate) fn handle(&self) -> TaskHandle {
         match self {
             Self::Process(process) => TaskHandle::Process(process.handle()),
             Self::Container(container) => TaskHandle::Container(container.handle()),
@@ -45,7 +45,7 @@ impl RunningTask {
     }
 
     /// Waits for its end and its output. May be cancelled and called again.
-    pub async fn wait(&mut self) -> Exit {
+    pub(crate) async fn wait(&mut self) -> Exit {
         match self {
             Self::Process(process) => process.wait().await,
             Self::Container(container) => container.wait().await,
@@ -53,7 +53,7 @@ impl RunningTask {
     }
 
     /// Sends a signal. It is not an error if the task has ended.
-    pub fn signal(&self, signal: Signal) {
+    pub(crate) fn signal(&self, signal: Signal) {
         match self {
             Self::Process(process) => process.signal(signal),
             Self::Container(container) => container.signal(signal),

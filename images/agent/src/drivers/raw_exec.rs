@@ -20,7 +20,7 @@ use tokio::net::unix::pipe;
 use tokio::process::{Child, Command};
 
 use super::logs::RotatedFile;
-pub use super::logs::Rotation;
+pub(crate) use super::logs::Rotation;
 
 /// How long the output of an ended task is still read, if a child process keeps the pipe open.
 const DRAIN_TIMEOUT: Duration = Duration::from_millis(500);
@@ -30,7 +30,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The task to start. All variables are already replaced.
 #[derive(Clone, Debug)]
-pub struct TaskConfig {
+pub(crate) struct TaskConfig {
     /// The task's name, used for the names of its log files.
     pub name: String,
     /// The program: a path, or a name that is searched.
@@ -49,7 +49,7 @@ pub struct TaskConfig {
 
 /// Why a task could not be started.
 #[derive(Debug, thiserror::Error)]
-pub enum StartError {
+pub(crate) enum StartError {
     /// The program does not exist.
     #[error(
         "failed to launch command with executor: rpc error: code = Unknown desc = binary {command:?} could not be found"
@@ -84,7 +84,7 @@ pub enum StartError {
 
 /// How a task ended.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Exit {
+pub(crate) struct Exit {
     /// The exit code. If a signal ended it, 128 + signal, as in Nomad's executor.
     pub code: i32,
     /// The signal that ended it, or 0.
@@ -104,13 +104,13 @@ impl Exit {
     }
 
     /// Returns whether it ended without an error.
-    pub fn is_success(self) -> bool {
+    pub(crate) fn is_success(self) -> bool {
         self.code == 0 && self.signal == 0
     }
 }
 
 /// A running task.
-pub struct Process {
+pub(crate) struct Process {
     /// The child process; `None` if the agent started it before a restart.
     child: Option<Child>,
     handle: rehearse_tools::proc::ProcessHandle,
@@ -131,7 +131,7 @@ impl Process {
     ///
     /// # Errors
     /// If the program is missing or cannot be executed, or its logs cannot be written.
-    pub fn start(config: &TaskConfig) -> Result<Self, StartError> {
+    pub(crate) fn start(config: &TaskConfig) -> Result<Self, StartError> {
         // Search the program here, not in the kernel: under user-mode emulation, starting a missing
         // program may seem to succeed.
         let path = find_program(&config.command, &config.dir)?;
@@ -168,7 +168,7 @@ impl Process {
 
     /// Takes over a process that the agent started before a restart, and its output; `None` if it has
     /// ended. Its exit code will be unknown, because only its parent gets that.
-    pub fn attach(
+    pub(crate) fn attach(
         config: &TaskConfig,
         handle: rehearse_tools::proc::ProcessHandle,
     ) -> Option<Self> {
@@ -187,12 +187,12 @@ impl Process {
     }
 
     /// Returns the data to find it again.
-    pub fn handle(&self) -> rehearse_tools::proc::ProcessHandle {
+    pub(crate) fn handle(&self) -> rehearse_tools::proc::ProcessHandle {
         self.handle
     }
 
     /// Waits for its end and its output. May be cancelled and called again.
-    pub async fn wait(&mut self) -> Exit {
+    pub(crate) async fn wait(&mut self) -> Exit {
         let Some(child) = &mut self.child else {
             while self.handle.is_alive() {
                 clock::sleep(POLL_INTERVAL).await;
@@ -232,7 +232,7 @@ impl Process {
     }
 
     /// Sends a signal to the whole process group. It is not an error if it has ended.
-    pub fn signal(&self, signal: Signal) {
+    pub(crate) fn signal(&self, signal: Signal) {
         if let Err(error) = killpg(Pid::from_raw(self.handle.pid), signal) {
             tracing::debug!(target: "client.driver_mgr", %error, %signal, "signal not delivered");
         }
@@ -320,7 +320,7 @@ fn make_executable(path: &Path, meta: &Metadata, task_dir: &Path) -> bool {
 }
 
 /// Returns what is wrong with a task's `config` block, with the message of Nomad's event `Failed Validation`.
-pub fn config_problem(
+pub(crate) fn config_problem(
     config: Option<&serde_json::Map<String, serde_json::Value>>,
 ) -> Option<String> {
     let keys = || config.into_iter().flat_map(serde_json::Map::keys);
@@ -342,7 +342,7 @@ pub fn config_problem(
 }
 
 /// Returns the signal with this name, with or without `SIG`; `None` if it does not exist.
-pub fn signal_named(name: &str) -> Option<Signal> {
+pub(crate) fn signal_named(name: &str) -> Option<Signal> {
     let upper = name.to_ascii_uppercase();
     let full = if upper.starts_with("SIG") {
         upper

@@ -6,10 +6,10 @@ use super::{Event, Subject};
 use crate::state::{Command, State, Table};
 
 /// The objects that an entry removes, in their last state.
-pub type Removed = Vec<Event>;
+pub(crate) type Removed = Vec<Event>;
 
 /// Returns what `command` will remove from the state. It must be called before the command is applied.
-pub fn removed(state: &State, command: &Command) -> Removed {
+pub(crate) fn removed(state: &State, command: &Command) -> Removed {
     let event = |kind, subject| Event { kind, subject };
     match command {
         Command::JobDeregister {
@@ -57,7 +57,12 @@ pub fn removed(state: &State, command: &Command) -> Removed {
 
 /// Returns the events of `command` after it was applied at `index`: for the objects that it `removed`,
 /// and for all that it changed.
-pub fn created(state: &State, index: u64, command: &Command, removed: Removed) -> Vec<Event> {
+pub(crate) fn created(
+    state: &State,
+    index: u64,
+    command: &Command,
+    removed: Removed,
+) -> Vec<Event> {
     let kinds = Kinds::of(command);
     let mut events = removed;
     let touched = |table| state.index_of(table) == index;

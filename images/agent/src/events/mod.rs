@@ -16,7 +16,7 @@ use rehearse_jobspec::types::{
 use rehearse_tools::plant::{self, Plant};
 use tokio::sync::mpsc;
 
-pub use from_commands::{Removed, created, removed};
+pub(crate) use from_commands::{Removed, created, removed};
 
 /// The number of batches that are kept (`event_buffer_size`).
 const BATCHES_MAX: usize = 100;
@@ -26,7 +26,7 @@ const LISTENER_BUFFER: usize = 1024;
 
 /// The object of an event.
 #[derive(Clone, Debug)]
-pub enum Subject {
+pub(crate) enum Subject {
     Job(Arc<Job>),
     PurgedJob(Arc<Job>),
     Evaluation(Arc<Evaluation>),
@@ -40,7 +40,7 @@ pub enum Subject {
 
 impl Subject {
     /// Returns the name of its topic in Nomad.
-    pub fn topic(&self) -> &'static str {
+    pub(crate) fn topic(&self) -> &'static str {
         match self {
             Self::Job(_) | Self::PurgedJob(_) => "Job",
             Self::Evaluation(_) => "Evaluation",
@@ -54,7 +54,7 @@ impl Subject {
     }
 
     /// Returns the ID or the name for which listeners can filter.
-    pub fn key(&self) -> &str {
+    pub(crate) fn key(&self) -> &str {
         match self {
             Self::Job(job) | Self::PurgedJob(job) => &job.id,
             Self::Evaluation(eval) => &eval.id,
@@ -68,7 +68,7 @@ impl Subject {
     }
 
     /// Returns the namespace; empty if the object has none.
-    pub fn namespace(&self) -> &str {
+    pub(crate) fn namespace(&self) -> &str {
         match self {
             Self::Job(job) | Self::PurgedJob(job) => &job.namespace,
             Self::Evaluation(eval) => &eval.namespace,
@@ -79,7 +79,7 @@ impl Subject {
     }
 
     /// Returns other keys for which listeners can filter.
-    pub fn filter_keys(&self) -> Vec<&str> {
+    pub(crate) fn filter_keys(&self) -> Vec<&str> {
         let keys = match self {
             Self::Evaluation(eval) => vec![&eval.job_id, &eval.deployment_id],
             Self::Allocation(alloc) => vec![&alloc.job_id, &alloc.deployment_id],
@@ -92,7 +92,7 @@ impl Subject {
 }
 
 #[derive(Clone, Debug)]
-pub struct Event {
+pub(crate) struct Event {
     /// Nomad's name of the event: `JobRegistered`, ...
     pub kind: &'static str,
     /// The object, in its state after the event.
@@ -101,7 +101,7 @@ pub struct Event {
 
 /// The events of a log entry.
 #[derive(Clone, Debug)]
-pub struct Batch {
+pub(crate) struct Batch {
     /// The index of the entry.
     pub index: u64,
     /// The events; at least one.
@@ -110,7 +110,7 @@ pub struct Batch {
 
 /// The newest batches, and the listeners.
 #[derive(Debug, Default)]
-pub struct EventLog {
+pub(crate) struct EventLog {
     inner: Mutex<Inner>,
 }
 
@@ -122,7 +122,7 @@ struct Inner {
 
 impl EventLog {
     /// Adds the events of an entry.
-    pub fn push(&self, index: u64, events: Vec<Event>) {
+    pub(crate) fn push(&self, index: u64, events: Vec<Event>) {
         if events.is_empty() {
             return;
         }
@@ -139,13 +139,13 @@ impl EventLog {
     }
 
     /// Removes all events, because the state was replaced.
-    pub fn reset(&self) {
+    pub(crate) fn reset(&self) {
         *self.lock() = Inner::default();
     }
 
     /// Starts listening at an index: returns the stored batches from there on, and then the new ones.
     /// If the index is 0 or not stored any more, it starts with the oldest batch.
-    pub fn listen(&self, index: u64) -> mpsc::Receiver<Arc<Batch>> {
+    pub(crate) fn listen(&self, index: u64) -> mpsc::Receiver<Arc<Batch>> {
         let mut inner = self.lock();
         let (sender, receiver) = mpsc::channel(BATCHES_MAX + LISTENER_BUFFER);
         let works = !plant::is(Plant::EventsLost);

@@ -14,7 +14,7 @@ use crate::consensus::Member;
 /// server replaces its old identity. The keys are short, because a datagram contains several
 /// identities.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Identity {
+pub(crate) struct Identity {
     /// Gossip address.
     #[serde(rename = "a")]
     pub address: SocketAddr,

@@ -14,7 +14,7 @@ use super::{KeyError, Seal};
 
 /// Why a keyring cannot be used or stored.
 #[derive(Debug, thiserror::Error)]
-pub enum KeyringError {
+pub(crate) enum KeyringError {
     /// A key in the file is not valid.
     #[error(transparent)]
     Key(#[from] KeyError),
@@ -29,7 +29,7 @@ pub enum KeyringError {
 
 /// The keys of a server.
 #[derive(Clone)]
-pub struct Keyring {
+pub(crate) struct Keyring {
     /// The primary key is the first one. The list is never empty.
     keys: Vec<(Vec<u8>, Seal)>,
     file: Option<PathBuf>,
@@ -46,7 +46,7 @@ impl Keyring {
     ///
     /// # Errors
     /// If the key does not have 16, 24 or 32 bytes.
-    pub fn of(key: &[u8]) -> Result<Self, KeyError> {
+    pub(crate) fn of(key: &[u8]) -> Result<Self, KeyError> {
         Ok(Self {
             keys: vec![(key.to_vec(), Seal::new(key)?)],
             file: None,
@@ -58,7 +58,7 @@ impl Keyring {
     ///
     /// # Errors
     /// If the file or a key in it is not valid.
-    pub fn open(file: &Path, configured: &[u8]) -> Result<Self, KeyringError> {
+    pub(crate) fn open(file: &Path, configured: &[u8]) -> Result<Self, KeyringError> {
         let fresh = Self::of(configured)?;
         let refused = |problem: String| KeyringError::File {
             path: file.to_owned(),
@@ -111,7 +111,7 @@ impl Keyring {
     }
 
     /// Returns the keys in base64, with the primary key first.
-    pub fn list(&self) -> Vec<String> {
+    pub(crate) fn list(&self) -> Vec<String> {
         self.keys
             .iter()
             .map(|(key, _)| STANDARD.encode(key))
@@ -123,7 +123,7 @@ impl Keyring {
     ///
     /// # Errors
     /// If the key is not valid or missing, or if the primary key would be removed.
-    pub fn order(&mut self, verb: &str, key: &str) -> Result<Vec<String>, String> {
+    pub(crate) fn order(&mut self, verb: &str, key: &str) -> Result<Vec<String>, String> {
         if verb != "list" {
             let key = STANDARD.decode(key).map_err(|e| e.to_string())?;
             self.change(verb, &key)?;

@@ -30,17 +30,17 @@ use uuid::Uuid;
 
 use crate::consensus::Member;
 use engine::Engine;
-pub use identity::Identity;
-pub use keyring::{Keyring, KeyringError};
-pub use requests::GossipHandle;
-pub use seal::{KeyError, Seal};
+pub(crate) use identity::Identity;
+pub(crate) use keyring::{Keyring, KeyringError};
+pub(crate) use requests::GossipHandle;
+pub(crate) use seal::{KeyError, Seal};
 
 /// The maximum length of a message.
 const MESSAGE_MAX: u64 = 2048;
 
 /// The information about this server, and how it finds the others.
 #[derive(Clone, Debug)]
-pub struct GossipSettings {
+pub(crate) struct GossipSettings {
     /// The address to listen on.
     pub bind: SocketAddr,
     /// The address that is sent to other servers.
@@ -67,7 +67,7 @@ pub struct GossipSettings {
 
 /// Why gossip cannot start.
 #[derive(Debug, thiserror::Error)]
-pub enum GossipError {
+pub(crate) enum GossipError {
     /// It cannot listen on the address.
     #[error("cannot listen on `{address}` for gossip")]
     Bind {
@@ -80,7 +80,7 @@ pub enum GossipError {
 
 /// The membership of this server. It ends when this is dropped.
 #[derive(Debug)]
-pub struct Gossip {
+pub(crate) struct Gossip {
     members: watch::Receiver<Vec<Member>>,
     handle: GossipHandle,
     tasks: [tokio::task::JoinHandle<()>; 2],
@@ -91,7 +91,7 @@ impl Gossip {
     ///
     /// # Errors
     /// If the address is in use, or does not belong to this machine.
-    pub async fn start(settings: GossipSettings) -> Result<Self, GossipError> {
+    pub(crate) async fn start(settings: GossipSettings) -> Result<Self, GossipError> {
         let address = settings.bind;
         let failed = |source| GossipError::Bind { address, source };
         let socket = UdpSocket::bind(address).await.map_err(failed)?;
@@ -114,12 +114,12 @@ impl Gossip {
     }
 
     /// Returns the members by name, including this server, and their changes.
-    pub fn members(&self) -> watch::Receiver<Vec<Member>> {
+    pub(crate) fn members(&self) -> watch::Receiver<Vec<Member>> {
         self.members.clone()
     }
 
     /// Returns a handle for requests.
-    pub fn handle(&self) -> GossipHandle {
+    pub(crate) fn handle(&self) -> GossipHandle {
         self.handle.clone()
     }
 }

@@ -38,7 +38,7 @@ pub(super) struct Joining {
 
 /// Sends requests to the engine. Cloning it is cheap.
 #[derive(Clone, Debug)]
-pub struct GossipHandle(pub(super) mpsc::Sender<Request>);
+pub(crate) struct GossipHandle(pub(super) mpsc::Sender<Request>);
 
 #[async_trait]
 impl Membership for GossipHandle {

@@ -13,14 +13,14 @@ const NONCE: usize = 12;
 /// The key has the wrong length.
 #[derive(Debug, thiserror::Error)]
 #[error("gossip key has {0} bytes: expected 16, 24 or 32")]
-pub struct KeyError(
+pub(crate) struct KeyError(
     /// The length.
     pub usize,
 );
 
 /// A cluster's key.
 #[derive(Clone)]
-pub struct Seal(Cipher);
+pub(crate) struct Seal(Cipher);
 
 #[derive(Clone)]
 enum Cipher {
@@ -40,7 +40,7 @@ impl Seal {
     ///
     /// # Errors
     /// If it does not have 16, 24 or 32 bytes.
-    pub fn new(key: &[u8]) -> Result<Self, KeyError> {
+    pub(crate) fn new(key: &[u8]) -> Result<Self, KeyError> {
         let wrong = |_| KeyError(key.len());
         let cipher = match key.len() {
             16 => Cipher::Aes128(Box::new(Aes128Gcm::new_from_slice(key).map_err(wrong)?)),

@@ -22,7 +22,7 @@ use super::{roles, shape, write};
 use crate::acl::{Policy, policies_of};
 use crate::state::{Command, State, Table};
 
-pub fn routes() -> Router<Context> {
+pub(crate) fn routes() -> Router<Context> {
     Router::new()
         .route("/v1/acl/bootstrap", write(bootstrap))
         .route("/v1/acl/tokens", get(tokens))

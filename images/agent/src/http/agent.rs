@@ -17,7 +17,7 @@ use super::reply::{self, ApiError, Reply};
 use crate::acl::Level;
 use crate::consensus::{Leadership, Member};
 
-pub fn routes() -> Router<Context> {
+pub(crate) fn routes() -> Router<Context> {
     Router::new()
         .route("/v1/agent/self", get(agent_self))
         .route("/v1/agent/members", get(members))

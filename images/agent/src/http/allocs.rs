@@ -18,7 +18,7 @@ use super::{job_writes, shape, write};
 use crate::leader::new_eval;
 use crate::state::{Command, Table};
 
-pub fn routes() -> Router<Context> {
+pub(crate) fn routes() -> Router<Context> {
     Router::new()
         .route("/v1/allocations", get(list))
         .route("/v1/allocation/{id}", get(read))

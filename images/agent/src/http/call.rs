@@ -35,7 +35,7 @@ fn is_no(text: &str) -> bool {
 }
 
 /// A request.
-pub struct Call {
+pub(crate) struct Call {
     /// The parts of the server.
     pub ctx: Context,
     /// The permissions of the sender.
@@ -92,17 +92,17 @@ impl FromRequestParts<Context> for Call {
 
 impl Call {
     /// Returns the value of a parameter; empty if it has none.
-    pub fn parameter(&self, name: &str) -> Option<&str> {
+    pub(crate) fn parameter(&self, name: &str) -> Option<&str> {
         self.parameters.get(name).map(String::as_str)
     }
 
     /// Returns whether a parameter is set and not `false`.
-    pub fn flag(&self, name: &str) -> bool {
+    pub(crate) fn flag(&self, name: &str) -> bool {
         self.parameter(name).is_some_and(|value| !is_no(value))
     }
 
     /// Returns a boolean parameter. It is parsed as in Go; missing and empty mean false.
-    pub fn truth(&self, name: &str) -> Result<bool, ApiError> {
+    pub(crate) fn truth(&self, name: &str) -> Result<bool, ApiError> {
         let text = self.parameter(name).unwrap_or_default();
         if BOOLEANS.contains(&text) {
             return Ok(!text.is_empty() && !is_no(text));
@@ -113,7 +113,7 @@ impl Call {
     }
 
     /// Returns a 501 if one of these parameters has a value. Ignoring it would invent a result.
-    pub fn refuse_parameters(&self, not_simulated: &[&str]) -> Result<(), ApiError> {
+    pub(crate) fn refuse_parameters(&self, not_simulated: &[&str]) -> Result<(), ApiError> {
         let is_set = |name: &&&str| self.parameter(name).is_some_and(|value| !value.is_empty());
         match not_simulated.iter().find(is_set) {
             Some(name) => Err(ApiError::not_simulated(&format!("parameter `{name}`"))),
@@ -122,20 +122,20 @@ impl Call {
     }
 
     /// Returns the current state of this server.
-    pub fn state(&self) -> Arc<State> {
+    pub(crate) fn state(&self) -> Arc<State> {
         self.ctx.consensus.snapshot()
     }
 
     /// Returns whether objects of this namespace belong into a list: they are requested, and the sender
     /// may read them.
-    pub fn lists(&self, namespace: &str, capability: &str) -> bool {
+    pub(crate) fn lists(&self, namespace: &str, capability: &str) -> bool {
         let requested = self.namespace == "*" || self.namespace == namespace;
         requested && self.acl.allows(namespace, capability)
     }
 
     /// If it is a blocking query, waits until `index_of` returns a higher index than the sender's, or
     /// until the time is over. Returns the state and that index.
-    pub async fn block(&self, index_of: impl Fn(&State) -> u64) -> (Arc<State>, u64) {
+    pub(crate) async fn block(&self, index_of: impl Fn(&State) -> u64) -> (Arc<State>, u64) {
         let sixteenth = self.wait.as_secs_f64() / 16.0;
         let jitter = Duration::from_secs_f64(sixteenth * rand::rng().random::<f64>());
         let deadline = Instant::now() + self.wait + jitter;
@@ -161,40 +161,40 @@ impl Call {
     }
 
     /// Returns a reply without index headers.
-    pub fn plain(&self, value: &Value) -> Reply {
+    pub(crate) fn plain(&self, value: &Value) -> Reply {
         Ok(reply::json(value, self.flag("pretty")))
     }
 
     /// Returns a reply to a query at an index.
-    pub fn query(&self, index: u64, value: &Value) -> Reply {
+    pub(crate) fn query(&self, index: u64, value: &Value) -> Reply {
         let mut response = self.plain(value)?;
         self.stamp(&mut response, index);
         Ok(response)
     }
 
     /// Returns a 404 for an object that does not exist. It has index headers, too.
-    pub fn not_found(&self, index: u64, text: &str) -> Reply {
+    pub(crate) fn not_found(&self, index: u64, text: &str) -> Reply {
         let mut response = axum::response::IntoResponse::into_response(ApiError::missing(text));
         self.stamp(&mut response, index);
         Ok(response)
     }
 
     /// Returns a reply to a write at an index.
-    pub fn written(&self, index: u64, value: &Value) -> Reply {
+    pub(crate) fn written(&self, index: u64, value: &Value) -> Reply {
         let mut response = self.plain(value)?;
         set(&mut response, "x-nomad-index", index);
         Ok(response)
     }
 
     /// Returns an empty reply to a write at an index.
-    pub fn nothing_written(&self, index: u64) -> Response {
+    pub(crate) fn nothing_written(&self, index: u64) -> Response {
         let mut response = reply::empty();
         set(&mut response, "x-nomad-index", index);
         response
     }
 
     /// Commits a command. If the state machine refuses it, the reply is a 500 with the reason.
-    pub async fn propose(&self, command: Command) -> Result<Applied, ApiError> {
+    pub(crate) async fn propose(&self, command: Command) -> Result<Applied, ApiError> {
         if plant::is(Plant::LostWrite) && is_lost(&self.state(), &command) {
             let (index, refused) = (self.state().index, None);
             return Ok(Applied { index, refused });
@@ -208,18 +208,18 @@ impl Call {
 
     /// Returns an error if the sender may not list objects in this namespace. With all namespaces
     /// (`*`), the list only contains the objects that the sender may read.
-    pub fn demand_listing(&self, capability: &str) -> Result<(), ApiError> {
+    pub(crate) fn demand_listing(&self, capability: &str) -> Result<(), ApiError> {
         granted(self.namespace == "*" || self.acl.allows(&self.namespace, capability))
     }
 
     /// Returns an error if the sender lacks a capability in a namespace.
-    pub fn demand(&self, namespace: &str, capability: &str) -> Result<(), ApiError> {
+    pub(crate) fn demand(&self, namespace: &str, capability: &str) -> Result<(), ApiError> {
         granted(self.acl.allows(namespace, capability))
     }
 
     /// Returns an error if the scheduler's configuration refuses new jobs. Management tokens may still
     /// register jobs.
-    pub fn demand_registration(&self) -> Result<(), ApiError> {
+    pub(crate) fn demand_registration(&self) -> Result<(), ApiError> {
         let config = crate::leader::scheduler_config(&self.ctx);
         if config["RejectJobRegistration"] != true || self.acl.is_management() {
             return Ok(());
@@ -230,22 +230,22 @@ impl Call {
     }
 
     /// Returns an error if the sender may not read or change nodes.
-    pub fn demand_node(&self, level: Level) -> Result<(), ApiError> {
+    pub(crate) fn demand_node(&self, level: Level) -> Result<(), ApiError> {
         granted(self.acl.node(level))
     }
 
     /// Returns an error if the sender may not read or change agents.
-    pub fn demand_agent(&self, level: Level) -> Result<(), ApiError> {
+    pub(crate) fn demand_agent(&self, level: Level) -> Result<(), ApiError> {
         granted(self.acl.agent(level))
     }
 
     /// Returns an error if the sender may not read or use the operator's endpoints.
-    pub fn demand_operator(&self, level: Level) -> Result<(), ApiError> {
+    pub(crate) fn demand_operator(&self, level: Level) -> Result<(), ApiError> {
         granted(self.acl.operator(level))
     }
 
     /// Returns an error if the sender has no management token.
-    pub fn demand_management(&self) -> Result<(), ApiError> {
+    pub(crate) fn demand_management(&self) -> Result<(), ApiError> {
         granted(self.acl.is_management())
     }
 
@@ -282,14 +282,14 @@ fn is_lost(state: &State, command: &Command) -> bool {
 }
 
 /// Parses a request's body as JSON. An empty body is valid if all fields of `T` have defaults.
-pub fn body<T: DeserializeOwned>(bytes: &Bytes) -> Result<T, ApiError> {
+pub(crate) fn body<T: DeserializeOwned>(bytes: &Bytes) -> Result<T, ApiError> {
     let bytes: &[u8] = if bytes.is_empty() { b"{}" } else { bytes };
     serde_json::from_slice(bytes).map_err(|error| ApiError::bad(error.to_string()))
 }
 
 /// Returns whether a query may be answered with this server's possibly old state. `stale=false` means
 /// no.
-pub fn is_stale(uri: &Uri) -> bool {
+pub(crate) fn is_stale(uri: &Uri) -> bool {
     parameters(uri)
         .is_ok_and(|parameters| parameters.get("stale").is_some_and(|value| !is_no(value)))
 }

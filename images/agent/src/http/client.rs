@@ -22,7 +22,7 @@ use super::{agent, client_requests, compression, unknown, with_simulated_header}
 use crate::leader::MayRequest;
 
 /// Returns the API of a client agent.
-pub fn client_router(ctx: ClientContext) -> Router {
+pub(crate) fn client_router(ctx: ClientContext) -> Router {
     let all = Router::new()
         .route("/v1/agent/self", get(agent_self))
         .route("/v1/agent/health", get(health))

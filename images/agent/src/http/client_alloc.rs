@@ -15,7 +15,7 @@ use crate::client::{AllocRequestError, Client};
 
 type ThisClient = State<Arc<Client>>;
 
-pub fn routes() -> Router<Arc<Client>> {
+pub(crate) fn routes() -> Router<Arc<Client>> {
     Router::new()
         .route(
             "/v1/client/allocation/{alloc}/restart",

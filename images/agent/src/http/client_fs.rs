@@ -19,7 +19,7 @@ use crate::client::files::{self, FileError, Logs, Origin, PieceStream, Source};
 
 type ThisClient = State<Arc<Client>>;
 
-pub fn routes() -> Router<Arc<Client>> {
+pub(crate) fn routes() -> Router<Arc<Client>> {
     Router::new()
         .route("/v1/client/fs/ls/{alloc}", get(ls))
         .route("/v1/client/fs/stat/{alloc}", get(stat))

@@ -26,12 +26,12 @@ use crate::rpc::ReverseError;
 const NO_PATH_HEADER: &str = "x-rehearse-no-path";
 
 /// Returns a server's routes. They find the right client and forward the request to it.
-pub fn routes() -> Router<Context> {
+pub(crate) fn routes() -> Router<Context> {
     Router::new().route("/v1/client/{*rest}", any(forward))
 }
 
 /// Returns the routes of a client. The permissions must be checked before.
-pub fn own_router(client: Arc<Client>) -> Router {
+pub(crate) fn own_router(client: Arc<Client>) -> Router {
     Router::new()
         .merge(client_fs::routes())
         .merge(client_alloc::routes())
@@ -42,7 +42,7 @@ pub fn own_router(client: Arc<Client>) -> Router {
 
 /// The client that a request is for, and the required permissions.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Target {
+pub(crate) enum Target {
     /// The client with this allocation. One of these capabilities is required.
     Alloc(String, &'static [&'static str]),
     /// The client with this node ID; if it is empty, the agent that received the request.
@@ -51,7 +51,7 @@ pub enum Target {
 
 impl Target {
     /// Parses path and query; `None` if the request is not simulated.
-    pub fn of(uri: &Uri) -> Option<Self> {
+    pub(crate) fn of(uri: &Uri) -> Option<Self> {
         let path = uri.path().strip_prefix("/v1/client/")?;
         let parts: Vec<&str> = path.split('/').collect();
         let rights: &[&str] = match parts.as_slice() {
@@ -68,7 +68,7 @@ impl Target {
 }
 
 /// Returns the parameters of a query. If there are several with the same name, the last one is used.
-pub fn query(uri: &Uri) -> HashMap<String, String> {
+pub(crate) fn query(uri: &Uri) -> HashMap<String, String> {
     Query::<HashMap<String, String>>::try_from_uri(uri)
         .map(|Query(parameters)| parameters)
         .unwrap_or_default()
@@ -192,7 +192,7 @@ fn node_of(call: &Call, target: &Target) -> Result<String, ApiError> {
 
 /// For a client agent: returns whether a request is for this client and allowed. `None` if it is for
 /// another client.
-pub async fn is_for_this_client(
+pub(crate) async fn is_for_this_client(
     ctx: &ClientContext,
     uri: &Uri,
     headers: &HeaderMap,

@@ -13,7 +13,7 @@ use flate2::Compression;
 use flate2::write::GzEncoder;
 
 /// Returns the same routes with compressed responses.
-pub fn with_gzip(routes: Router) -> Router {
+pub(crate) fn with_gzip(routes: Router) -> Router {
     routes.layer(from_fn(compress))
 }
 

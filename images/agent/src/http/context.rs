@@ -17,21 +17,21 @@ use crate::rpc::{Reverse, RpcError};
 
 /// Header of a request that a server has forwarded to the leader. The receiver answers or refuses it,
 /// but never forwards it again. It is only valid together with [`Forwarded`].
-pub const HOP_HEADER: &str = "x-rehearse-hop";
+pub(crate) const HOP_HEADER: &str = "x-rehearse-hop";
 
 /// Header of an error that says that the receiver of a forwarded request is not the leader, so that the
 /// sender can look for the leader again.
-pub const NOT_LEADER_HEADER: &str = "x-rehearse-not-leader";
+pub(crate) const NOT_LEADER_HEADER: &str = "x-rehearse-not-leader";
 
 /// Request extension of the RPC listener: the request came from another agent, so that [`HOP_HEADER`]
 /// is valid.
 #[derive(Clone, Copy, Debug)]
-pub struct Forwarded;
+pub(crate) struct Forwarded;
 
 /// A request could not be forwarded.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
-pub struct ForwardError(
+pub(crate) struct ForwardError(
     /// Nomad's message: `failed to get conn: dial tcp ...: connect: connection refused`, `EOF`.
     pub String,
 );
@@ -48,7 +48,7 @@ impl ForwardError {
 
 /// Forwards requests to another server's RPC address.
 #[async_trait]
-pub trait Forward: Send + Sync + 'static {
+pub(crate) trait Forward: Send + Sync + 'static {
     /// Sends `request` (path and query under `/v1` or `/client`), and returns the response while its
     /// body is still streaming. There is no time limit, because blocking queries take minutes.
     ///
@@ -63,7 +63,7 @@ pub trait Forward: Send + Sync + 'static {
 
 /// Information for `agent/self` and `agent/members`.
 #[derive(Clone, Debug)]
-pub struct AgentInfo {
+pub(crate) struct AgentInfo {
     /// The name of the agent, without region (`server-1`).
     pub name: String,
     pub region: String,
@@ -87,7 +87,7 @@ pub struct AgentInfo {
 /// Nomad's timers and other settings. The time scale is not applied yet; `clock::scaled` is called
 /// where they are used.
 #[derive(Clone, Debug)]
-pub struct Settings {
+pub(crate) struct Settings {
     pub acl_enabled: bool,
     pub min_heartbeat_ttl: Duration,
     pub heartbeat_grace: Duration,
@@ -106,7 +106,7 @@ const ELECTION: Duration = Duration::from_secs(3);
 
 impl Settings {
     /// Returns how long a request waits for a leader at this agent's time scale.
-    pub fn wait_for_leader(&self) -> Duration {
+    pub(crate) fn wait_for_leader(&self) -> Duration {
         self.long_enough_to_elect(clock::scaled(self.rpc_hold))
     }
 
@@ -134,7 +134,7 @@ impl Default for Settings {
 
 /// Everything that a server's handlers and the leader share. Cloning it is cheap.
 #[derive(Clone)]
-pub struct Context {
+pub(crate) struct Context {
     /// The replicated state.
     pub consensus: Arc<dyn Consensus>,
     /// Sends requests to other servers.
@@ -154,7 +154,7 @@ pub struct Context {
 impl Context {
     /// Combines the parts. The same context must be used for [`super::router`],
     /// [`crate::leader::start`] and [`crate::leader::rpc_routes`].
-    pub fn new(
+    pub(crate) fn new(
         consensus: Arc<dyn Consensus>,
         forward: Arc<dyn Forward>,
         agent: AgentInfo,
@@ -172,7 +172,7 @@ impl Context {
     }
 
     /// Adds gossip. Without it, servers cannot join and there are no keys.
-    pub fn with_membership(mut self, membership: Arc<dyn Membership>) -> Self {
+    pub(crate) fn with_membership(mut self, membership: Arc<dyn Membership>) -> Self {
         self.membership = membership;
         self
     }
@@ -197,7 +197,7 @@ impl Membership for NoGossip {
 
 /// The parts for a client agent's HTTP API.
 #[derive(Clone)]
-pub struct ClientContext {
+pub(crate) struct ClientContext {
     /// The RPC addresses of the currently known servers.
     pub servers: Arc<dyn Fn() -> Vec<SocketAddr> + Send + Sync>,
     /// Sends requests to servers.

@@ -20,7 +20,7 @@ use super::{shape, write};
 use crate::deployments::{failure_command, watcher_eval};
 use crate::state::{Command, Table};
 
-pub fn routes() -> Router<Context> {
+pub(crate) fn routes() -> Router<Context> {
     Router::new()
         .route("/v1/deployments", get(list))
         .route("/v1/deployment/{id}", get(read))

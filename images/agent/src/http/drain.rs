@@ -19,7 +19,7 @@ use crate::acl::Level;
 use crate::leader::node_evals;
 use crate::state::{Command, DrainChange};
 
-pub fn routes() -> Router<Context> {
+pub(crate) fn routes() -> Router<Context> {
     Router::new().route("/v1/node/{id}/drain", write(drain))
 }
 

@@ -16,7 +16,7 @@ use super::reply::{ApiError, Reply};
 use super::shape;
 use crate::state::Table;
 
-pub fn routes() -> Router<Context> {
+pub(crate) fn routes() -> Router<Context> {
     Router::new()
         .route("/v1/evaluations", get(list).delete(delete))
         .route("/v1/evaluations/count", get(count))

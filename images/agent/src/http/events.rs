@@ -57,7 +57,7 @@ const NOT_SIMULATED: &[&str] = &[
     "Variable",
 ];
 
-pub fn routes() -> Router<Context> {
+pub(crate) fn routes() -> Router<Context> {
     Router::new().route("/v1/event/stream", get(listen))
 }
 

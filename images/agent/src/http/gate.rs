@@ -42,7 +42,7 @@ enum Attempt {
 }
 
 /// Middleware of all routes that need the leader, except for stale reads.
-pub async fn gate(State(ctx): State<Context>, request: Request, next: Next) -> Response {
+pub(crate) async fn gate(State(ctx): State<Context>, request: Request, next: Next) -> Response {
     let (parts, body) = request.into_parts();
     let body = match axum::body::to_bytes(body, MAX_BODY).await {
         Ok(body) => body,

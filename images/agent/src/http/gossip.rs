@@ -29,7 +29,7 @@ use crate::rpc::Message;
 /// The timeout for a server's response.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
-pub fn routes() -> Router<Context> {
+pub(crate) fn routes() -> Router<Context> {
     Router::new()
         .route("/v1/agent/join", write(join))
         .route("/v1/agent/force-leave", write(leave))
@@ -41,7 +41,7 @@ pub fn routes() -> Router<Context> {
 
 /// Returns the routes for requests between servers. With `required_region` (if `verify_server_hostname`
 /// is set), the caller's certificate must be for `server.<region>.nomad`.
-pub fn gossip_rpc(ctx: Context, required_region: Option<String>) -> Router {
+pub(crate) fn gossip_rpc(ctx: Context, required_region: Option<String>) -> Router {
     let guard = from_fn_with_state(required_region, crate::raft::servers_only);
     Router::new()
         .route("/serf/leave", post(leave_here))

@@ -15,7 +15,7 @@ use crate::acl::Level;
 /// The valid values of `log_level`.
 const LEVELS: &[&str] = &["trace", "debug", "info", "warn", "error", "off"];
 
-pub fn routes() -> Router<Context> {
+pub(crate) fn routes() -> Router<Context> {
     Router::new()
         .route("/v1/agent/host", get(host))
         .route("/v1/agent/monitor", get(monitor))

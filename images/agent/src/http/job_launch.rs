@@ -24,7 +24,7 @@ use crate::state::Command;
 /// Nomad's `DispatchPayloadSizeLimit`.
 const PAYLOAD_LIMIT: usize = 16 * 1024;
 
-pub fn routes() -> Router<Context> {
+pub(crate) fn routes() -> Router<Context> {
     Router::new()
         .route("/v1/job/{id}/dispatch", write(dispatch))
         .route("/v1/job/{id}/periodic/force", write(force))

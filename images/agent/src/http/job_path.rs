@@ -32,7 +32,7 @@ const ENDS: &[&str] = &[
 const NOT_SIMULATED: &[&str] = &["/action", "/actions", "/dispatch/payload", "/tag"];
 
 /// Returns the same routes. Both spellings of IDs work.
-pub fn with_slashes_in_ids(routes: Router) -> Router {
+pub(crate) fn with_slashes_in_ids(routes: Router) -> Router {
     Router::new()
         .fallback_service(routes)
         .layer(map_request(encode))

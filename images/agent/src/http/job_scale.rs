@@ -24,7 +24,7 @@ use super::{jobs, shape, write};
 use crate::leader::new_eval;
 use crate::state::{Command, State};
 
-pub fn routes() -> Router<Context> {
+pub(crate) fn routes() -> Router<Context> {
     Router::new().route("/v1/job/{id}/scale", get(status).merge(write(scale)))
 }
 

@@ -14,7 +14,7 @@ use super::reply::{ApiError, Reply};
 /// `server.job_max_source_size` with a default of 1 MB; here it is fixed.
 const SOURCE_MAX: usize = 1_000_000;
 
-pub fn routes() -> Router<Context> {
+pub(crate) fn routes() -> Router<Context> {
     Router::new().route("/v1/job/{id}/submission", get(read))
 }
 

@@ -29,12 +29,12 @@ struct Register {
     submission: Option<JobSubmission>,
 }
 
-pub async fn register(call: Call, body: Bytes) -> Reply {
+pub(crate) async fn register(call: Call, body: Bytes) -> Reply {
     let given: Register = call::body(&body)?;
     submit(&call, given, None).await
 }
 
-pub async fn register_at(call: Call, Path(id): Path<String>, body: Bytes) -> Reply {
+pub(crate) async fn register_at(call: Call, Path(id): Path<String>, body: Bytes) -> Reply {
     let given: Register = call::body(&body)?;
     submit(&call, given, Some(&id)).await
 }
@@ -233,7 +233,7 @@ pub(super) fn refuse_to_skip_delays(call: &Call, job: &Job) -> Result<(), ApiErr
 }
 
 /// Stops the job, or removes it with `?purge`. It is not an error if the job does not exist.
-pub async fn deregister(call: Call, Path(id): Path<String>) -> Reply {
+pub(crate) async fn deregister(call: Call, Path(id): Path<String>) -> Reply {
     let purge = call.truth("purge")?;
     call.demand(&call.namespace, "submit-job")?;
     let state = call.state();
@@ -278,7 +278,7 @@ struct Revert {
 }
 
 /// Registers an older version again, as the newest one.
-pub async fn revert(call: Call, Path(id): Path<String>, body: Bytes) -> Reply {
+pub(crate) async fn revert(call: Call, Path(id): Path<String>, body: Bytes) -> Reply {
     let given: Revert = call::body(&body)?;
     matches_path(&given.job_id, &id)?;
     call.demand(&call.namespace, "submit-job")?;
@@ -329,7 +329,7 @@ struct Stable {
     stable: bool,
 }
 
-pub async fn stable(call: Call, Path(id): Path<String>, body: Bytes) -> Reply {
+pub(crate) async fn stable(call: Call, Path(id): Path<String>, body: Bytes) -> Reply {
     let given: Stable = call::body(&body)?;
     matches_path(&given.job_id, &id)?;
     call.demand(&call.namespace, "submit-job")?;
@@ -364,7 +364,7 @@ struct EvalOptions {
 }
 
 /// Creates an evaluation for the job.
-pub async fn evaluate(call: Call, Path(id): Path<String>, body: Bytes) -> Reply {
+pub(crate) async fn evaluate(call: Call, Path(id): Path<String>, body: Bytes) -> Reply {
     let given: Evaluate = call::body(&body)?;
     call.demand(&call.namespace, "read-job")?;
     let state = call.state();

@@ -22,7 +22,7 @@ use super::{job_writes, shape, submitted_job, warnings, write};
 use crate::job_diff::JobDiff;
 use crate::state::{State, Table};
 
-pub fn routes() -> Router<Context> {
+pub(crate) fn routes() -> Router<Context> {
     Router::new()
         .route("/v1/jobs", get(list).merge(write(job_writes::register)))
         .route("/v1/validate/job", write(validate))
@@ -45,7 +45,7 @@ pub fn routes() -> Router<Context> {
 }
 
 /// Parsing does not need a leader.
-pub fn local_routes() -> Router<Context> {
+pub(crate) fn local_routes() -> Router<Context> {
     Router::new().route("/v1/jobs/parse", write(parse))
 }
 

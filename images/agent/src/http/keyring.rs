@@ -13,7 +13,7 @@ use super::write;
 use crate::leader::new_root_key;
 use crate::state::{Command, Table};
 
-pub fn routes() -> Router<Context> {
+pub(crate) fn routes() -> Router<Context> {
     Router::new()
         .route("/v1/operator/keyring/keys", get(list))
         .route("/v1/operator/keyring/rotate", write(rotate))

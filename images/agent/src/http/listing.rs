@@ -14,7 +14,7 @@ use super::reply::{ApiError, Reply};
 
 /// The position of an object in its list. Its text is the token of the page.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum PageToken {
+pub(crate) enum PageToken {
     /// By name or ID, after the namespace if there is one.
     Named(String),
     /// By age: index of creation, then ID.
@@ -23,7 +23,7 @@ pub enum PageToken {
 
 impl PageToken {
     /// Returns a position by ID if the request has a prefix; otherwise by age.
-    pub fn by_age(call: &Call, create_index: u64, id: &str) -> Self {
+    pub(crate) fn by_age(call: &Call, create_index: u64, id: &str) -> Self {
         if call.prefix.is_empty() {
             Self::Made(create_index, id.to_owned())
         } else {
@@ -53,7 +53,7 @@ impl fmt::Display for PageToken {
 }
 
 /// How the objects of a list are ordered, filtered and displayed.
-pub struct Listing<P, F, S> {
+pub(crate) struct Listing<P, F, S> {
     /// Returns the position.
     pub place: P,
     /// Returns the fields for filters.
@@ -64,7 +64,7 @@ pub struct Listing<P, F, S> {
 
 impl<P, F, S> Listing<P, F, S> {
     /// Returns the reply: one page of the objects that match the filter.
-    pub fn reply<T>(self, call: &Call, index: u64, objects: Vec<T>) -> Reply
+    pub(crate) fn reply<T>(self, call: &Call, index: u64, objects: Vec<T>) -> Reply
     where
         P: Fn(&T) -> PageToken,
         F: Fn(&T) -> Value,
@@ -121,7 +121,7 @@ impl<P, F, S> Listing<P, F, S> {
 }
 
 /// Returns the objects that match the request's filter.
-pub fn filtered<T>(
+pub(crate) fn filtered<T>(
     call: &Call,
     objects: Vec<T>,
     fields: impl Fn(&T) -> Value,

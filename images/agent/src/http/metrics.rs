@@ -13,7 +13,7 @@ use super::reply::{self, ApiError, Reply};
 use super::shape;
 use crate::leader::autopilot_health;
 
-pub fn routes() -> Router<Context> {
+pub(crate) fn routes() -> Router<Context> {
     Router::new().route("/v1/metrics", get(metrics))
 }
 

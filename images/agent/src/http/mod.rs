@@ -61,22 +61,22 @@ use axum::middleware::{from_fn_with_state, map_response};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{MethodRouter, post};
 
-pub use client::client_router;
-pub use client_requests::own_router;
-pub use context::{
+pub(crate) use client::client_router;
+pub(crate) use client_requests::own_router;
+pub(crate) use context::{
     AgentInfo, ClientContext, Context, Forward, ForwardError, Forwarded, HOP_HEADER,
     NOT_LEADER_HEADER, Settings,
 };
 pub(crate) use gate::gate;
 pub(crate) use gossip::force_leave;
-pub use gossip::gossip_rpc;
-pub use reply::ApiError;
+pub(crate) use gossip::gossip_rpc;
+pub(crate) use reply::ApiError;
 
 /// Header that marks responses of the simulator.
 const SIMULATED_HEADER: &str = "x-rehearse-simulated";
 
 /// Returns the API of a server, for its HTTP listener and (with [`Forwarded`]) its RPC listener.
-pub fn router(ctx: Context) -> Router {
+pub(crate) fn router(ctx: Context) -> Router {
     let gated = Router::new()
         .merge(operator::routes())
         .merge(raft::routes())

@@ -30,7 +30,7 @@ const UNSUPPORTED: &[&str] = &[
     "ConsulConfiguration",
 ];
 
-pub fn routes() -> Router<Context> {
+pub(crate) fn routes() -> Router<Context> {
     Router::new()
         .route("/v1/namespaces", get(list))
         .route("/v1/namespace", write(create))

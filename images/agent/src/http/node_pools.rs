@@ -19,7 +19,7 @@ use super::unsupported_objects::not_simulated;
 use crate::acl::Level;
 use crate::state::{State, Table};
 
-pub fn routes() -> Router<Context> {
+pub(crate) fn routes() -> Router<Context> {
     Router::new()
         .route("/v1/node/pools", get(list).fallback(not_simulated))
         .route("/v1/node/pool/{name}", get(read).fallback(not_simulated))

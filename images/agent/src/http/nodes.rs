@@ -21,7 +21,7 @@ use crate::acl::Level;
 use crate::leader::node_evals;
 use crate::state::{Command, Table};
 
-pub fn routes() -> Router<Context> {
+pub(crate) fn routes() -> Router<Context> {
     Router::new()
         .route("/v1/nodes", get(list))
         .route("/v1/node/{id}", get(read))

@@ -15,7 +15,7 @@ use crate::acl::Level;
 use crate::leader::{AutopilotConfig, autopilot_config, autopilot_health, scheduler_config};
 use crate::state::Command;
 
-pub fn routes() -> Router<Context> {
+pub(crate) fn routes() -> Router<Context> {
     Router::new()
         .route("/v1/operator/autopilot/health", get(health))
         .route(

@@ -24,7 +24,7 @@ struct PlanRequest {
     namespace: String,
 }
 
-pub async fn plan(call: Call, Path(id): Path<String>, body: Bytes) -> Reply {
+pub(crate) async fn plan(call: Call, Path(id): Path<String>, body: Bytes) -> Reply {
     let given: PlanRequest = call::body(&body)?;
     let job = job_of(&call, given.job, &given.namespace, Some(&id))?;
     call.demand(&job.namespace, "submit-job")?;

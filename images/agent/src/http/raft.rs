@@ -16,14 +16,14 @@ use super::reply::{self, ApiError, NoLeader, Reply};
 use super::{gate, invalid_method, write};
 use crate::consensus::{ConsensusError, Peer, PeerChange};
 
-pub fn routes() -> Router<Context> {
+pub(crate) fn routes() -> Router<Context> {
     Router::new()
         .route("/v1/operator/raft/configuration", get(configuration))
         .route("/v1/operator/raft/peer", delete(remove))
 }
 
 /// If there is no leader, this route returns 503.
-pub fn transfer_route(ctx: Context) -> Router<Context> {
+pub(crate) fn transfer_route(ctx: Context) -> Router<Context> {
     Router::new()
         .route("/v1/operator/raft/transfer-leadership", write(transfer))
         .method_not_allowed_fallback(invalid_method)

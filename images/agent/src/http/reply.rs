@@ -9,21 +9,21 @@ use serde_json::Value;
 use crate::consensus::ConsensusError;
 
 /// The result of a handler.
-pub type Reply = Result<Response, ApiError>;
+pub(crate) type Reply = Result<Response, ApiError>;
 
 /// Response extension: this server lost the leadership before it accepted the write, so the request can
 /// be forwarded to the new leader.
 #[derive(Clone, Copy, Debug)]
-pub struct NotLeader;
+pub(crate) struct NotLeader;
 
 /// Response extension: no leader was found in time.
 #[derive(Clone, Copy, Debug)]
-pub struct NoLeader;
+pub(crate) struct NoLeader;
 
 /// An error with Nomad's message as `text/plain`. The default status is 500.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{text}")]
-pub struct ApiError {
+pub(crate) struct ApiError {
     status: StatusCode,
     text: String,
     not_leader: bool,
@@ -32,7 +32,7 @@ pub struct ApiError {
 
 impl ApiError {
     /// An error with another status.
-    pub fn new(status: StatusCode, text: impl Into<String>) -> Self {
+    pub(crate) fn new(status: StatusCode, text: impl Into<String>) -> Self {
         Self {
             status,
             text: text.into(),
@@ -42,27 +42,27 @@ impl ApiError {
     }
 
     /// 400: a parameter or the body is not valid.
-    pub fn bad(text: impl Into<String>) -> Self {
+    pub(crate) fn bad(text: impl Into<String>) -> Self {
         Self::new(StatusCode::BAD_REQUEST, text)
     }
 
     /// 404: the object does not exist.
-    pub fn missing(text: impl Into<String>) -> Self {
+    pub(crate) fn missing(text: impl Into<String>) -> Self {
         Self::new(StatusCode::NOT_FOUND, text)
     }
 
     /// 500: all errors for which Nomad sets no other status.
-    pub fn server(text: impl Into<String>) -> Self {
+    pub(crate) fn server(text: impl Into<String>) -> Self {
         Self::new(StatusCode::INTERNAL_SERVER_ERROR, text)
     }
 
     /// 403: the token has no permission.
-    pub fn denied() -> Self {
+    pub(crate) fn denied() -> Self {
         Self::new(StatusCode::FORBIDDEN, "Permission denied")
     }
 
     /// 501: Nomad supports this, but the simulator does not.
-    pub fn not_simulated(what: &str) -> Self {
+    pub(crate) fn not_simulated(what: &str) -> Self {
         Self::unsupported(&format!("{what} is not simulated"))
     }
 
@@ -73,14 +73,14 @@ impl ApiError {
     }
 
     /// 500, after the time that requests wait for a leader.
-    pub fn no_leader() -> Self {
+    pub(crate) fn no_leader() -> Self {
         Self {
             no_leader: true,
             ..Self::server("No cluster leader")
         }
     }
 
-    pub fn status(&self) -> StatusCode {
+    pub(crate) fn status(&self) -> StatusCode {
         self.status
     }
 }
@@ -113,7 +113,7 @@ impl IntoResponse for ApiError {
 }
 
 /// Returns a 200 with JSON. It is indented if the request has `?pretty`.
-pub fn json(value: &Value, pretty: bool) -> Response {
+pub(crate) fn json(value: &Value, pretty: bool) -> Response {
     if !pretty {
         return Json(value).into_response();
     }
@@ -126,6 +126,6 @@ pub fn json(value: &Value, pretty: bool) -> Response {
 }
 
 /// Returns a 200 without a body.
-pub fn empty() -> Response {
+pub(crate) fn empty() -> Response {
     StatusCode::OK.into_response()
 }

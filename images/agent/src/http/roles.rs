@@ -23,7 +23,7 @@ use crate::state::{Command, State, Table};
 /// The maximum length of a description.
 const DESCRIPTION_MAX: usize = 256;
 
-pub fn routes() -> Router<Context> {
+pub(crate) fn routes() -> Router<Context> {
     Router::new()
         .route("/v1/acl/roles", get(list))
         .route("/v1/acl/role", write(create))

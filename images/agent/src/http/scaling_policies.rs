@@ -18,7 +18,7 @@ use super::listing::{Listing, PageToken};
 use super::reply::{ApiError, Reply};
 use crate::state::{State, Table};
 
-pub fn routes() -> Router<Context> {
+pub(crate) fn routes() -> Router<Context> {
     Router::new()
         .route("/v1/scaling/policies", get(list))
         .route("/v1/scaling/policy/{id}", get(read))

@@ -19,7 +19,7 @@ const LIMIT: usize = 20;
 /// The supported contexts.
 const CONTEXTS: &[&str] = &["allocs", "deployment", "evals", "jobs", "nodes"];
 
-pub fn routes() -> Router<Context> {
+pub(crate) fn routes() -> Router<Context> {
     Router::new().route("/v1/search", write(search))
 }
 

@@ -16,7 +16,7 @@ use super::listing::{Listing, PageToken};
 use super::reply::{ApiError, Reply};
 use crate::state::{Command, Table};
 
-pub fn routes() -> Router<Context> {
+pub(crate) fn routes() -> Router<Context> {
     Router::new()
         .route("/v1/job/{id}/services", get(job_services))
         .route("/v1/allocation/{id}/services", get(alloc_services))

@@ -18,7 +18,7 @@ use super::reply::{self, ApiError, Reply};
 use super::write;
 use crate::state::{ArchiveMeta, Command, is_of_nomad, pack, unpack, wrap};
 
-pub fn routes() -> Router<Context> {
+pub(crate) fn routes() -> Router<Context> {
     Router::new().route("/v1/operator/snapshot", get(save).merge(write(restore)))
 }
 

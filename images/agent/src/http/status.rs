@@ -12,7 +12,7 @@ use super::call::is_stale;
 use super::context::Context;
 use super::reply::{self, ApiError, Reply};
 
-pub fn routes() -> Router<Context> {
+pub(crate) fn routes() -> Router<Context> {
     Router::new()
         .route("/v1/status/leader", get(leader))
         .route("/v1/status/peers", get(peers))

@@ -44,7 +44,7 @@ pub(super) fn is_empty(value: &Value) -> bool {
 ///
 /// # Errors
 /// 400 if it is not a job, 501 if it needs something that is not simulated.
-pub fn read(given: Option<Value>) -> Result<Job, ApiError> {
+pub(crate) fn read(given: Option<Value>) -> Result<Job, ApiError> {
     let (job, problems) = read_with_problems(given)?;
     if problems.is_empty() {
         return Ok(job);
@@ -57,7 +57,7 @@ pub fn read(given: Option<Value>) -> Result<Job, ApiError> {
 ///
 /// # Errors
 /// As [`read`].
-pub fn read_with_problems(given: Option<Value>) -> Result<(Job, Vec<String>), ApiError> {
+pub(crate) fn read_with_problems(given: Option<Value>) -> Result<(Job, Vec<String>), ApiError> {
     let mut given = match given {
         None | Some(Value::Null) => return Err(ApiError::bad("Job must be specified")),
         Some(given) => given,

@@ -8,7 +8,7 @@ use super::reply::{self, Reply};
 use super::write;
 use crate::leader::{Age, garbage};
 
-pub fn routes() -> Router<Context> {
+pub(crate) fn routes() -> Router<Context> {
     Router::new()
         .route("/v1/system/gc", write(collect))
         .route("/v1/system/reconcile/summaries", write(reconcile))

@@ -15,7 +15,7 @@ use super::context::Context;
 use super::reply::{ApiError, Reply};
 use crate::state::Table;
 
-pub fn routes() -> Router<Context> {
+pub(crate) fn routes() -> Router<Context> {
     Router::new()
         .route("/v1/volumes", read_only(get(volumes)))
         .route("/v1/volume/csi/{id}", read_only(get(volume)))

@@ -31,7 +31,7 @@ const SIZE_MAX: usize = 64 << 10;
 /// The maximum length of a path.
 const PATH_MAX: usize = 128;
 
-pub fn routes() -> Router<Context> {
+pub(crate) fn routes() -> Router<Context> {
     Router::new().route("/v1/vars", get(list)).route(
         "/v1/var/{*path}",
         get(read).merge(write(set)).delete(remove),

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 /// The kind of a change. They are ordered by importance.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-pub enum Kind {
+pub(crate) enum Kind {
     Edited,
     Added,
     Deleted,
@@ -18,7 +18,7 @@ pub enum Kind {
 /// A field before and after a change.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "PascalCase")]
-pub struct FieldDiff {
+pub(crate) struct FieldDiff {
     pub name: String,
     pub old: String,
     pub new: String,

@@ -16,9 +16,9 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use crate::scheduler::DesiredUpdates;
-pub use fields::{FieldDiff, Kind};
+pub(crate) use fields::{FieldDiff, Kind};
 use fields::{differences, simple_fields};
-pub use objects::ObjectDiff;
+pub(crate) use objects::ObjectDiff;
 use objects::{
     diff_all_values, diff_fields, diff_networks, diff_object, diff_services, diff_templates,
     diff_texts, diff_unnamed, elements, non_empty, with_defaults,
@@ -27,7 +27,7 @@ use objects::{
 /// A job before and after a change.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "PascalCase")]
-pub struct JobDiff {
+pub(crate) struct JobDiff {
     #[serde(rename = "Type")]
     pub kind: Kind,
     #[serde(rename = "ID")]
@@ -40,7 +40,7 @@ pub struct JobDiff {
 /// A group before and after a change.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "PascalCase")]
-pub struct GroupDiff {
+pub(crate) struct GroupDiff {
     #[serde(rename = "Type")]
     pub kind: Kind,
     pub name: String,
@@ -54,7 +54,7 @@ pub struct GroupDiff {
 /// A task before and after a change.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "PascalCase")]
-pub struct TaskDiff {
+pub(crate) struct TaskDiff {
     #[serde(rename = "Type")]
     pub kind: Kind,
     pub name: String,
@@ -87,7 +87,7 @@ const OPTIONAL_TIMES: &[&str] = &[
 
 impl JobDiff {
     /// Returns the differences between the previous version and `new`.
-    pub fn of(old: Option<&Job>, new: &Job) -> Self {
+    pub(crate) fn of(old: Option<&Job>, new: &Job) -> Self {
         let (before, after) = (json!(old), json!(new));
         let (old_flat, new_flat) = (
             simple_fields(&before, IGNORED),
@@ -118,7 +118,7 @@ impl JobDiff {
     }
 
     /// Adds what the scheduler would do for the job.
-    pub fn annotate(&mut self, desired: &BTreeMap<String, DesiredUpdates>) {
+    pub(crate) fn annotate(&mut self, desired: &BTreeMap<String, DesiredUpdates>) {
         for group in self.task_groups.iter_mut().flatten() {
             if let Some(desired) = desired.get(&group.name) {
                 group.updates = Some(counts(desired));

@@ -10,7 +10,7 @@ use super::fields::{FieldDiff, FlatFields, Kind, all_fields, differences, simple
 /// An object before and after a change.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "PascalCase")]
-pub struct ObjectDiff {
+pub(crate) struct ObjectDiff {
     pub name: &'static str,
     #[serde(rename = "Type")]
     pub kind: Kind,

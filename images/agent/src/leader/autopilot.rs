@@ -19,7 +19,7 @@ const INTERVAL: Duration = Duration::from_secs(2);
 /// Autopilot's configuration in the API's JSON. Durations are texts in Go's format (`200ms`).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-pub struct AutopilotConfig {
+pub(crate) struct AutopilotConfig {
     pub cleanup_dead_servers: bool,
     pub last_contact_threshold: String,
     pub max_trailing_logs: u64,
@@ -53,7 +53,7 @@ impl Default for AutopilotConfig {
 /// The reply of `operator/autopilot/health`.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(rename_all = "PascalCase")]
-pub struct Health {
+pub(crate) struct Health {
     /// Whether all servers are healthy.
     pub healthy: bool,
     /// How many more voters can fail before the quorum is lost.
@@ -69,7 +69,7 @@ pub struct Health {
 /// A server in [`Health`].
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 #[serde(rename_all = "PascalCase")]
-pub struct ServerHealth {
+pub(crate) struct ServerHealth {
     #[serde(rename = "ID")]
     pub id: String,
     pub name: String,
@@ -113,7 +113,7 @@ pub(super) async fn run(ctx: Context) {
 }
 
 /// Returns the stored configuration, or that of this server's file if there is none.
-pub fn autopilot_config(ctx: &Context) -> AutopilotConfig {
+pub(crate) fn autopilot_config(ctx: &Context) -> AutopilotConfig {
     let state = ctx.consensus.snapshot();
     let stored = state.autopilot.clone();
     stored
@@ -122,7 +122,7 @@ pub fn autopilot_config(ctx: &Context) -> AutopilotConfig {
 }
 
 /// Returns the current health of all servers, as seen by the leader.
-pub fn autopilot_health(ctx: &Context) -> Health {
+pub(crate) fn autopilot_health(ctx: &Context) -> Health {
     let config = autopilot_config(ctx);
     let threshold = duration::parse(&config.last_contact_threshold).unwrap_or(0);
     let leadership = ctx.consensus.leadership().borrow().clone();

@@ -104,7 +104,7 @@ fn overlaps(state: &State, job: &Job) -> bool {
 }
 
 /// Returns the command that registers the child of a periodic job for this time.
-pub fn launch(job: &Job, at: Nanos, now: Nanos) -> Command {
+pub(crate) fn launch(job: &Job, at: Nanos, now: Nanos) -> Command {
     let child = periodic::child(job, at);
     let eval = new_eval(&child, EvalTrigger::PeriodicJob, now);
     Command::JobRegister {

@@ -12,7 +12,7 @@ use uuid::Uuid;
 use crate::state::State;
 
 /// Returns a pending evaluation of a job.
-pub fn new_eval(job: &Job, triggered_by: EvalTrigger, now: Nanos) -> Evaluation {
+pub(crate) fn new_eval(job: &Job, triggered_by: EvalTrigger, now: Nanos) -> Evaluation {
     Evaluation {
         id: Uuid::new_v4().to_string(),
         namespace: job.namespace.clone(),
@@ -30,7 +30,7 @@ pub fn new_eval(job: &Job, triggered_by: EvalTrigger, now: Nanos) -> Evaluation 
 
 /// Returns the evaluations after a change of a node: one for each job with allocations on it, and one
 /// for each system job, which may have to be started there.
-pub fn node_evals(state: &State, node: &Node, now: Nanos) -> Vec<Evaluation> {
+pub(crate) fn node_evals(state: &State, node: &Node, now: Nanos) -> Vec<Evaluation> {
     let mut jobs = BTreeSet::new();
     for alloc in state.allocs_of_node(&node.id) {
         if !alloc.client_status.is_terminal() {

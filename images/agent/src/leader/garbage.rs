@@ -25,7 +25,7 @@ const JOB_AGE: Nanos = 4 * 3600 * SECOND;
 
 /// The minimum age of objects that are removed.
 #[derive(Clone, Copy, Debug)]
-pub enum Age {
+pub(crate) enum Age {
     /// Everything that has ended.
     Any,
     /// Nomad's thresholds, at this time.
@@ -55,7 +55,7 @@ pub(super) async fn run(ctx: Context) {
 }
 
 /// Returns the command that removes objects that have ended; `None` if there are none.
-pub fn garbage(state: &State, age: Age) -> Option<Command> {
+pub(crate) fn garbage(state: &State, age: Age) -> Option<Command> {
     let jobs = dead_jobs(state, age);
     let allocs: BTreeSet<_> = state
         .allocs

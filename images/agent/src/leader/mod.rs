@@ -38,18 +38,20 @@ use tokio::time::Instant;
 use crate::consensus::Leadership;
 use crate::http::Context;
 use crate::state::Command;
-pub use autopilot::{AutopilotConfig, Health, ServerHealth, autopilot_config, autopilot_health};
-pub use calendar::launch;
-pub use evals::{new_eval, node_evals};
-pub use garbage::{Age, garbage};
-pub use rpc::{
+pub(crate) use autopilot::{
+    AutopilotConfig, Health, ServerHealth, autopilot_config, autopilot_health,
+};
+pub(crate) use calendar::launch;
+pub(crate) use evals::{new_eval, node_evals};
+pub(crate) use garbage::{Age, garbage};
+pub(crate) use rpc::{
     AllocsReply, AllocsRequest, HeartbeatRequest, MayRequest, RegisterRequest, UpdateRequest,
     rpc_routes,
 };
 
 /// The state that only a leader has.
 #[derive(Debug, Default)]
-pub struct LeaderState {
+pub(crate) struct LeaderState {
     /// When each node is marked as down, if there is no heartbeat before.
     deadlines: Mutex<BTreeMap<String, Deadline>>,
     /// Notifies about changed deadlines.
@@ -72,23 +74,23 @@ struct Deadline {
 
 impl LeaderState {
     /// Returns how many nodes have a deadline.
-    pub fn heartbeats(&self) -> usize {
+    pub(crate) fn heartbeats(&self) -> usize {
         self.lock_deadlines().len()
     }
 
     /// Returns whether there was another leader before.
-    pub fn took_over(&self) -> bool {
+    pub(crate) fn took_over(&self) -> bool {
         self.took_over.load(Ordering::Relaxed)
     }
 
     /// Removes the deadline of a node.
-    pub fn forget_heartbeat(&self, node_id: &str) {
+    pub(crate) fn forget_heartbeat(&self, node_id: &str) {
         self.lock_deadlines().remove(node_id);
         self.deadlines_changed.notify_one();
     }
 
     /// Restarts the tasks after the state was replaced by a snapshot.
-    pub fn restart_tasks(&self) {
+    pub(crate) fn restart_tasks(&self) {
         self.restored.notify_one();
     }
 
@@ -116,7 +118,7 @@ impl LeaderState {
 }
 
 /// Runs the leader's tasks while this server is the leader, until the handle is aborted.
-pub fn start(ctx: Context) -> JoinHandle<()> {
+pub(crate) fn start(ctx: Context) -> JoinHandle<()> {
     task::spawn(async move {
         let mut leadership = ctx.consensus.leadership();
         while let Some(term) = acquired(&mut leadership).await {
@@ -169,7 +171,7 @@ fn begin(ctx: &Context) -> JoinSet<()> {
 }
 
 /// Returns the stored configuration of the scheduler, or that which the first leader will store.
-pub fn scheduler_config(ctx: &Context) -> Value {
+pub(crate) fn scheduler_config(ctx: &Context) -> Value {
     let state = ctx.consensus.snapshot();
     let stored = state.scheduler_config.clone();
     stored
@@ -178,7 +180,7 @@ pub fn scheduler_config(ctx: &Context) -> Value {
 }
 
 /// Nomad's defaults (`nomad/config.go`).
-pub fn default_scheduler_config() -> Value {
+pub(crate) fn default_scheduler_config() -> Value {
     let mut config = json!({
         "SchedulerAlgorithm": "binpack",
         "PreemptionConfig": {
@@ -199,7 +201,7 @@ pub fn default_scheduler_config() -> Value {
     config
 }
 
-pub fn new_root_key() -> RootKey {
+pub(crate) fn new_root_key() -> RootKey {
     let now = clock::now();
     RootKey {
         key_id: uuid::Uuid::new_v4().to_string(),

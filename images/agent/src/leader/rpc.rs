@@ -37,14 +37,14 @@ const MAX_WAIT: Duration = Duration::from_secs(300);
 
 /// The body of `/client/register`. The reply is a [`HeartbeatReply`].
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct RegisterRequest {
+pub(crate) struct RegisterRequest {
     /// The node, with its secret.
     pub node: Node,
 }
 
 /// The body of `/client/heartbeat`. The reply is a [`HeartbeatReply`].
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct HeartbeatRequest {
+pub(crate) struct HeartbeatRequest {
     pub node_id: String,
     pub secret_id: String,
     /// The status that the client reports.
@@ -53,7 +53,7 @@ pub struct HeartbeatRequest {
 
 /// The body of `/client/allocs`. The reply is an [`AllocsReply`].
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct AllocsRequest {
+pub(crate) struct AllocsRequest {
     pub node_id: String,
     pub secret_id: String,
     /// The last index that the client has seen; 0 for an immediate reply.
@@ -64,7 +64,7 @@ pub struct AllocsRequest {
 
 /// All allocations of a node. Terminal ones are included until they are removed.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct AllocsReply {
+pub(crate) struct AllocsReply {
     /// The highest `alloc_modify_index` of these allocations, at least 1.
     pub index: u64,
     pub allocs: Vec<Arc<Allocation>>,
@@ -72,7 +72,7 @@ pub struct AllocsReply {
 
 /// The body of `/client/update`. The reply is empty.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct UpdateRequest {
+pub(crate) struct UpdateRequest {
     pub node_id: String,
     pub secret_id: String,
     /// The changed allocations. Those of other nodes are ignored.
@@ -81,7 +81,7 @@ pub struct UpdateRequest {
 
 /// Body of `/client/template`. The reply is the answer to the question, or null.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct TemplateRequest {
+pub(crate) struct TemplateRequest {
     pub node_id: String,
     pub secret_id: String,
     /// The namespace of the job.
@@ -91,7 +91,7 @@ pub struct TemplateRequest {
 }
 
 /// Returns the routes for clients.
-pub fn rpc_routes(ctx: Context) -> Router {
+pub(crate) fn rpc_routes(ctx: Context) -> Router {
     Router::new()
         .route("/client/register", post(register))
         .route("/client/heartbeat", post(heartbeat))
@@ -120,7 +120,7 @@ async fn connect(Shared(ctx): Shared<Context>, request: Request) -> Reply {
 
 /// The body of `/client/may`: a client asks whether a token allows an action. The reply is empty.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct MayRequest {
+pub(crate) struct MayRequest {
     /// The secret of the token.
     pub token: String,
     /// The namespace; `None` if the action is for the node.

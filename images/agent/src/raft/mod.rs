@@ -24,17 +24,17 @@ use openraft::BasicNode;
 use openraft::error::Fatal;
 use uuid::Uuid;
 
-pub use replica::{RaftSettings, Replica, ReplicaError};
+pub(crate) use replica::{RaftSettings, Replica, ReplicaError};
 pub(crate) use routes::servers_only;
-pub use routes::{RaftStatus, routes};
-pub use store::{Store, StoreError};
+pub(crate) use routes::{RaftStatus, routes};
+pub(crate) use store::{Store, StoreError};
 
 use crate::consensus::ConsensusError;
 use crate::state::{Applied, Command};
 
 openraft::declare_raft_types!(
     /// The types for openraft.
-    pub TypeConfig:
+    pub(crate) TypeConfig:
         D = Command,
         R = Applied,
         NodeId = Uuid,

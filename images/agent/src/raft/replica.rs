@@ -36,7 +36,7 @@ const BARRIER_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The settings of a replica.
 #[derive(Clone, Debug)]
-pub struct RaftSettings {
+pub(crate) struct RaftSettings {
     /// This server's ID (`data_dir/server/node-id`).
     pub id: Uuid,
     /// The folder of the log and the snapshots (`data_dir/server/raft`).
@@ -53,7 +53,7 @@ pub struct RaftSettings {
 
 /// Why the replica cannot start or be bootstrapped.
 #[derive(Debug, thiserror::Error)]
-pub enum ReplicaError {
+pub(crate) enum ReplicaError {
     /// Its files cannot be used.
     #[error(transparent)]
     Store(#[from] StoreError),
@@ -77,7 +77,7 @@ pub(super) struct Inner {
 
 /// The replica of this server. Cloning it is cheap.
 #[derive(Clone)]
-pub struct Replica {
+pub(crate) struct Replica {
     pub(super) raft: Handle,
     pub(super) inner: Arc<Inner>,
 }
@@ -96,7 +96,7 @@ impl Replica {
     ///
     /// # Errors
     /// If the store is not usable or inconsistent.
-    pub async fn start(
+    pub(crate) async fn start(
         settings: RaftSettings,
         pool: Pool,
         members: watch::Receiver<Vec<Member>>,
@@ -144,7 +144,7 @@ impl Replica {
     }
 
     /// Returns whether this server belongs to a cluster.
-    pub async fn is_configured(&self) -> bool {
+    pub(crate) async fn is_configured(&self) -> bool {
         self.raft.is_initialized().await.unwrap_or(true)
     }
 
@@ -153,7 +153,7 @@ impl Replica {
     ///
     /// # Errors
     /// If this server belongs to a cluster now, or if its storage fails.
-    pub async fn bootstrap(
+    pub(crate) async fn bootstrap(
         &self,
         servers: &BTreeMap<Uuid, SocketAddr>,
     ) -> Result<(), ReplicaError> {
@@ -173,7 +173,7 @@ impl Replica {
     }
 
     /// Stops the replica.
-    pub async fn shut_down(&self) {
+    pub(crate) async fn shut_down(&self) {
         if let Err(problem) = self.raft.shutdown().await {
             tracing::error!(target: "nomad.raft", %problem, "raft ended badly");
         }
@@ -182,7 +182,7 @@ impl Replica {
     /// Waits until Raft has failed permanently (the disk is full, or the store is damaged), and returns
     /// the reason. The agent must then stop, because it can neither write nor know whether its last
     /// writes succeeded.
-    pub async fn failed(&self) -> String {
+    pub(crate) async fn failed(&self) -> String {
         let mut metrics = self.raft.metrics();
         let failed = metrics
             .wait_for(|m| m.running_state.is_err())

@@ -24,14 +24,14 @@ use super::{Handle, Replica, SnapshotMeta, TypeConfig};
 
 /// The response of `/raft/status`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RaftStatus {
+pub(crate) struct RaftStatus {
     /// Whether the server belongs to a cluster, i.e. has a Raft configuration.
     pub configured: bool,
 }
 
 /// Returns the routes. With `required_region` (if `verify_server_hostname` is set), the caller's
 /// certificate must be for `server.<region>.nomad`.
-pub fn routes(replica: &Replica, required_region: Option<String>) -> Router {
+pub(crate) fn routes(replica: &Replica, required_region: Option<String>) -> Router {
     let guard = middleware::from_fn_with_state(required_region, servers_only);
     let log = Router::new()
         .route("/raft/vote", post(vote))

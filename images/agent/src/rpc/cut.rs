@@ -12,21 +12,21 @@ use rehearse_tools::connection::{self, RpcError, Tls};
 use tokio::sync::watch;
 
 #[derive(Clone, Debug)]
-pub struct Pool {
+pub(crate) struct Pool {
     inner: connection::Pool,
     /// The addresses that cannot be reached, and whose answers are lost.
     cuts: watch::Sender<BTreeSet<SocketAddr>>,
 }
 
 impl Pool {
-    pub fn new(tls: Option<Arc<Tls>>) -> Self {
+    pub(crate) fn new(tls: Option<Arc<Tls>>) -> Self {
         Self {
             inner: connection::Pool::new(tls),
             cuts: watch::Sender::default(),
         }
     }
 
-    pub fn set_cut(&self, address: SocketAddr, is_cut: bool) {
+    pub(crate) fn set_cut(&self, address: SocketAddr, is_cut: bool) {
         self.cuts.send_modify(|all| {
             if is_cut {
                 all.insert(address);
@@ -36,7 +36,7 @@ impl Pool {
         });
     }
 
-    pub async fn call(
+    pub(crate) async fn call(
         &self,
         to: SocketAddr,
         request: Request<Bytes>,

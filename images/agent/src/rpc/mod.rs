@@ -13,15 +13,15 @@ mod servers;
 pub(crate) mod trial;
 
 #[cfg(test)]
-pub use cut::Pool;
+pub(crate) use cut::Pool;
 pub(crate) use message::Message;
 #[cfg(not(test))]
-pub use rehearse_tools::connection::Pool;
+pub(crate) use rehearse_tools::connection::Pool;
 #[cfg(test)]
 use rehearse_tools::connection::TlsSettings;
-pub use rehearse_tools::connection::{RpcError, in_gos_words};
-pub use reverse::{Callee, PATH as REVERSE_PATH, Reverse, ReverseError};
-pub use servers::ServerClient;
+pub(crate) use rehearse_tools::connection::{RpcError, in_gos_words};
+pub(crate) use reverse::{Callee, PATH as REVERSE_PATH, Reverse, ReverseError};
+pub(crate) use servers::ServerClient;
 
 #[cfg(test)]
 mod tests;

@@ -29,7 +29,7 @@ use tokio::task::JoinSet;
 use super::Pool;
 
 /// The path on a server for such connections.
-pub const PATH: &str = "/client/connect";
+pub(crate) const PATH: &str = "/client/connect";
 
 /// The header with the node's ID.
 const NODE: &str = "x-rehearse-node";
@@ -59,7 +59,7 @@ type Sender = SendRequest<Full<Bytes>>;
 
 /// Why a request to a client failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum ReverseError {
+pub(crate) enum ReverseError {
     /// The client has no connection to this server.
     #[error("No path to node")]
     NoPath,
@@ -73,7 +73,7 @@ pub enum ReverseError {
 
 /// A server's connections to its clients. Cloning it is cheap.
 #[derive(Clone, Debug, Default)]
-pub struct Reverse(Arc<Waiting>);
+pub(crate) struct Reverse(Arc<Waiting>);
 
 #[derive(Debug, Default)]
 struct Waiting {
@@ -83,13 +83,13 @@ struct Waiting {
 
 impl Reverse {
     /// Returns the ID and the secret of the node in a request to [`PATH`].
-    pub fn node_credentials(headers: &HeaderMap) -> Option<(String, String)> {
+    pub(crate) fn node_credentials(headers: &HeaderMap) -> Option<(String, String)> {
         let text = |name| Some(headers.get(name)?.to_str().ok()?.to_owned());
         Some((text(NODE)?, text(SECRET)?))
     }
 
     /// Takes over the connection of a request whose secret was checked.
-    pub fn accept(&self, node_id: String, mut request: Request<Body>) -> Response<Body> {
+    pub(crate) fn accept(&self, node_id: String, mut request: Request<Body>) -> Response<Body> {
         let upgrade = hyper::upgrade::on(&mut request);
         let reverse = self.clone();
         task::spawn(async move {
@@ -151,7 +151,7 @@ impl Reverse {
     ///
     /// # Errors
     /// If the client has no connection to this server, or does not answer.
-    pub async fn ask(
+    pub(crate) async fn ask(
         &self,
         node_id: &str,
         request: Request<Bytes>,
@@ -176,7 +176,7 @@ impl Reverse {
 }
 
 /// The client's side: keeps connections open to all servers, and answers requests with `router`.
-pub struct Callee {
+pub(crate) struct Callee {
     /// Connects to servers.
     pub pool: Pool,
     /// The current addresses of the servers.
@@ -190,7 +190,7 @@ pub struct Callee {
 
 impl Callee {
     /// Keeps the connections open until it is aborted.
-    pub async fn keep(self) {
+    pub(crate) async fn keep(self) {
         let callee = Arc::new(self);
         let mut open: BTreeMap<SocketAddr, JoinSet<()>> = BTreeMap::new();
         loop {

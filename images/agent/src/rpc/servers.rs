@@ -29,7 +29,7 @@ const LONGEST_WAIT: Duration = Duration::from_secs(30);
 
 /// The known servers: first those of the configuration, then those in replies.
 #[derive(Debug)]
-pub struct ServerClient {
+pub(crate) struct ServerClient {
     pool: Pool,
     /// The first server is tried first.
     known: Mutex<Vec<SocketAddr>>,
@@ -39,7 +39,7 @@ pub struct ServerClient {
 
 impl ServerClient {
     /// Starts with the servers of the configuration.
-    pub fn new(pool: Pool, servers: Vec<SocketAddr>) -> Self {
+    pub(crate) fn new(pool: Pool, servers: Vec<SocketAddr>) -> Self {
         Self {
             pool,
             known: Mutex::new(servers),
@@ -48,7 +48,7 @@ impl ServerClient {
     }
 
     /// Returns the known servers. The one that is currently used is the first.
-    pub fn servers(&self) -> Vec<SocketAddr> {
+    pub(crate) fn servers(&self) -> Vec<SocketAddr> {
         self.lock().clone()
     }
 

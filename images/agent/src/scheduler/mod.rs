@@ -38,7 +38,7 @@ pub(crate) use reschedule::has_attempts_left;
 
 /// The scheduler's decisions.
 #[derive(Clone, Debug, Default)]
-pub struct Outcome {
+pub(crate) struct Outcome {
     /// The changes. Empty if nothing must be changed.
     pub plan: Plan,
     /// First the evaluation itself with its new status, then new blocked or delayed ones. Store them
@@ -50,7 +50,7 @@ pub struct Outcome {
 
 impl Outcome {
     /// Returns whether the plan changes nothing.
-    pub fn is_noop(&self) -> bool {
+    pub(crate) fn is_noop(&self) -> bool {
         let plan = &self.plan;
         plan.stops.is_empty()
             && plan.placements.is_empty()
@@ -62,7 +62,7 @@ impl Outcome {
 /// How many allocations of a group an evaluation would change, and how (Nomad's `DesiredTGUpdates`).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-pub struct DesiredUpdates {
+pub(crate) struct DesiredUpdates {
     pub ignore: usize,
     pub place: usize,
     pub migrate: usize,
@@ -78,7 +78,7 @@ pub struct DesiredUpdates {
 }
 
 /// Returns the scheduler's decisions for `job plan`. Since 1.11.0, evaluations contain them too.
-pub fn annotations(desired: &BTreeMap<String, DesiredUpdates>) -> serde_json::Value {
+pub(crate) fn annotations(desired: &BTreeMap<String, DesiredUpdates>) -> serde_json::Value {
     let mut groups = serde_json::json!(desired);
     if version::followed() < Version::new(1, 11, 0) {
         let fields = groups.as_object_mut().into_iter();
@@ -100,7 +100,7 @@ pub fn annotations(desired: &BTreeMap<String, DesiredUpdates>) -> serde_json::Va
 ///
 /// Its status may be `pending` or `blocked` (it waited for capacity). If a blocked evaluation fails
 /// again, it stays blocked with the same ID. Otherwise, a failure creates a new blocked evaluation.
-pub fn process(state: &State, eval: &Evaluation, now: Nanos) -> Outcome {
+pub(crate) fn process(state: &State, eval: &Evaluation, now: Nanos) -> Outcome {
     let job = state.job(&eval.namespace, &eval.job_id);
     // The evaluation for removing a job always has the type `service`.
     let kind = job.map_or(eval.eval_type, |job| job.job_type);
@@ -116,7 +116,7 @@ pub fn process(state: &State, eval: &Evaluation, now: Nanos) -> Outcome {
 
 /// Returns what registering `job` would change, without registering it (`job plan`). For this, the job
 /// is evaluated in a copy of the state.
-pub fn dry_run(state: &State, job: &Job, now: Nanos) -> Outcome {
+pub(crate) fn dry_run(state: &State, job: &Job, now: Nanos) -> Outcome {
     let mut planned = state.clone();
     let mut job = job.clone();
     let key = State::job_key(&job.namespace, &job.id);

@@ -38,7 +38,7 @@ const DELAY_PER_SERVER: Duration = Duration::from_secs(3);
 
 /// Why a server cannot start.
 #[derive(Debug, thiserror::Error)]
-pub enum ServerError {
+pub(crate) enum ServerError {
     /// A port is in use.
     #[error(transparent)]
     Listener(#[from] ListenerError),
@@ -62,7 +62,7 @@ pub enum ServerError {
 
 /// A running server.
 #[derive(Debug)]
-pub struct Server {
+pub(crate) struct Server {
     pub replica: Replica,
     _gossip: Gossip,
     _tasks: JoinSet<()>,
@@ -73,7 +73,7 @@ impl Server {
     ///
     /// # Errors
     /// If a port is in use, or if its files cannot be used.
-    pub async fn start(
+    pub(crate) async fn start(
         config: &AgentConfig,
         options: &ServerOptions,
         info: AgentInfo,
@@ -133,7 +133,7 @@ impl Server {
 
 impl Server {
     /// Stops the server. Its ports and files are free shortly after this.
-    pub async fn shut_down(self) {
+    pub(crate) async fn shut_down(self) {
         self.replica.shut_down().await;
     }
 }

@@ -135,7 +135,7 @@ const CHECKS: &[(&str, Version, Check)] = &[
 /// The requirements are not fulfilled. The text contains one problem per line.
 #[derive(Debug, thiserror::Error)]
 #[error("{}", .0.join("\n"))]
-pub struct CannotStart(Vec<String>);
+pub(crate) struct CannotStart(Vec<String>);
 
 /// Creates the agent's folders, and checks the other requirements.
 ///

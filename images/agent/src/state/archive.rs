@@ -26,12 +26,12 @@ const SIZE_MAX: u64 = 1 << 30;
 /// The archive cannot be restored.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("failed to read snapshot file: {0}")]
-pub struct ArchiveError(String);
+pub(crate) struct ArchiveError(String);
 
 /// The content of `meta.json`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase")]
-pub struct ArchiveMeta {
+pub(crate) struct ArchiveMeta {
     /// The version of the snapshot format, 1.
     pub version: u32,
     /// `<term>-<index>-<milliseconds>`.
@@ -49,7 +49,7 @@ pub struct ArchiveMeta {
 
 impl ArchiveMeta {
     /// Creates the description of a snapshot. `millis` is its time in milliseconds since 1970.
-    pub fn new(state: &State, term: u64, millis: i64, servers: &[(String, String)]) -> Self {
+    pub(crate) fn new(state: &State, term: u64, millis: i64, servers: &[(String, String)]) -> Self {
         let servers: Vec<_> = servers
             .iter()
             .map(|(id, address)| json!({ "Suffrage": 0, "ID": id, "Address": address }))
@@ -69,7 +69,7 @@ impl ArchiveMeta {
 ///
 /// # Errors
 /// If writing to memory fails, which does not happen in practice.
-pub fn pack(state: &State, mut meta: ArchiveMeta) -> std::io::Result<Vec<u8>> {
+pub(crate) fn pack(state: &State, mut meta: ArchiveMeta) -> std::io::Result<Vec<u8>> {
     let mut data = FORMAT.to_vec();
     serde_json::to_writer(&mut data, state)?;
     meta.size = data.len();
@@ -95,7 +95,7 @@ pub fn pack(state: &State, mut meta: ArchiveMeta) -> std::io::Result<Vec<u8>> {
 ///
 /// # Errors
 /// If it is not a snapshot, is damaged, or was not created by this simulator.
-pub fn unpack(archive: &[u8]) -> Result<State, ArchiveError> {
+pub(crate) fn unpack(archive: &[u8]) -> Result<State, ArchiveError> {
     let files = files(archive).map_err(|e| ArchiveError(e.to_string()))?;
     let file = |name: &str| {
         let missing = || ArchiveError(format!("`{name}` is missing in it"));
@@ -124,7 +124,7 @@ pub(crate) fn is_of_nomad(archive: &[u8]) -> bool {
 }
 
 /// Encodes an archive for a log entry.
-pub fn wrap(archive: &[u8]) -> String {
+pub(crate) fn wrap(archive: &[u8]) -> String {
     STANDARD.encode(archive)
 }
 
@@ -132,7 +132,7 @@ pub fn wrap(archive: &[u8]) -> String {
 ///
 /// # Errors
 /// If the text is not valid, and those of [`unpack`].
-pub fn unwrap(archive: &str) -> Result<State, ArchiveError> {
+pub(crate) fn unwrap(archive: &str) -> Result<State, ArchiveError> {
     let archive = STANDARD.decode(archive);
     unpack(&archive.map_err(|e| ArchiveError(e.to_string()))?)
 }

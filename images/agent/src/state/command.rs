@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 
 /// The scheduler's result for an evaluation.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Plan {
+pub(crate) struct Plan {
     /// The evaluation for which it was created.
     pub eval_id: String,
     /// Running allocations to stop (or mark lost): `desired_status`, `desired_description`,
@@ -31,7 +31,7 @@ pub struct Plan {
 
 /// A change of a node's drain.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub enum DrainChange {
+pub(crate) enum DrainChange {
     /// It starts, or is changed.
     Set {
         strategy: DrainStrategy,
@@ -58,7 +58,7 @@ pub enum DrainChange {
 
 /// A log entry.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub enum Command {
+pub(crate) enum Command {
     /// The first entry of a new leader. It changes nothing, but commits everything before it.
     Barrier,
     /// A client registers, possibly again.
@@ -249,7 +249,7 @@ pub enum Command {
 
 /// The result of applying a command, for its creator.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Applied {
+pub(crate) struct Applied {
     /// The index of the entry.
     pub index: u64,
     /// Why nothing was changed: a refusal by the state machine (bootstrap already done, check-and-set

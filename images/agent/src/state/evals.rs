@@ -16,7 +16,7 @@ type ById = BTreeMap<String, Arc<Evaluation>>;
 /// [`Evals::remove`].
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(from = "ById")]
-pub struct Evals {
+pub(crate) struct Evals {
     all: ById,
     /// The evaluations by the key of their job. They are shared, so that copying the state is cheap.
     of_job: BTreeMap<String, Arc<ById>>,
@@ -27,7 +27,7 @@ pub struct Evals {
 
 impl Evals {
     /// Adds an evaluation, or replaces the one with its ID.
-    pub fn put(&mut self, eval: Arc<Evaluation>) {
+    pub(crate) fn put(&mut self, eval: Arc<Evaluation>) {
         let id = eval.id.clone();
         let key = State::job_key(&eval.namespace, &eval.job_id);
         let of_job = Arc::make_mut(self.of_job.entry(key).or_default());
@@ -48,7 +48,7 @@ impl Evals {
     }
 
     /// Removes an evaluation. Returns whether it existed.
-    pub fn remove(&mut self, id: &str) -> bool {
+    pub(crate) fn remove(&mut self, id: &str) -> bool {
         let Some(eval) = self.all.remove(id) else {
             return false;
         };
@@ -65,19 +65,23 @@ impl Evals {
     }
 
     /// Returns the evaluations of a job.
-    pub fn of_job(&self, namespace: &str, id: &str) -> impl Iterator<Item = &Arc<Evaluation>> {
+    pub(crate) fn of_job(
+        &self,
+        namespace: &str,
+        id: &str,
+    ) -> impl Iterator<Item = &Arc<Evaluation>> {
         let of_job = self.of_job.get(&State::job_key(namespace, id));
         of_job.into_iter().flat_map(|of_job| of_job.values())
     }
 
     /// Returns the evaluations that are pending or blocked.
-    pub fn open(&self) -> impl Iterator<Item = &Arc<Evaluation>> {
+    pub(crate) fn open(&self) -> impl Iterator<Item = &Arc<Evaluation>> {
         self.open.values()
     }
 
     /// Returns the evaluations that the entry with this index changed, if no later entry has changed
     /// any.
-    pub fn changed_at(&self, index: u64) -> impl Iterator<Item = &Arc<Evaluation>> {
+    pub(crate) fn changed_at(&self, index: u64) -> impl Iterator<Item = &Arc<Evaluation>> {
         let latest = self.latest.values();
         latest.filter(move |eval| eval.modify_index == index)
     }

@@ -20,14 +20,14 @@ use rehearse_jobspec::types::{
 use serde::{Deserialize, Serialize};
 
 pub(crate) use archive::is_of_nomad;
-pub use archive::{ArchiveError, ArchiveMeta, pack, unpack, unwrap, wrap};
-pub use command::{Applied, Command, DrainChange, Plan};
-pub use evals::Evals;
+pub(crate) use archive::{ArchiveError, ArchiveMeta, pack, unpack, unwrap, wrap};
+pub(crate) use command::{Applied, Command, DrainChange, Plan};
+pub(crate) use evals::Evals;
 
 /// Nomad's tables. List replies and blocking queries contain the index of a table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Table {
+pub(crate) enum Table {
     Nodes,
     Jobs,
     Evals,
@@ -46,7 +46,7 @@ pub enum Table {
 
 /// All replicated tables.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct State {
+pub(crate) struct State {
     /// The index of the last applied entry, as in the API.
     pub index: u64,
     /// The difference between `index` and Raft's own index, after a snapshot with higher indexes was
@@ -110,16 +110,16 @@ pub struct State {
 impl State {
     /// Returns the key of a job in `jobs` and `job_versions`. It is a text, so that the tables can be
     /// stored as JSON.
-    pub fn job_key(namespace: &str, id: &str) -> String {
+    pub(crate) fn job_key(namespace: &str, id: &str) -> String {
         format!("{namespace}\u{0}{id}")
     }
 
-    pub fn namespace(&self, name: &str) -> Option<Arc<Namespace>> {
+    pub(crate) fn namespace(&self, name: &str) -> Option<Arc<Namespace>> {
         let stored = self.namespaces.get(name).cloned();
         stored.or_else(|| (name == "default").then(|| Arc::new(Namespace::of_the_start())))
     }
 
-    pub fn all_namespaces(&self) -> Vec<Arc<Namespace>> {
+    pub(crate) fn all_namespaces(&self) -> Vec<Arc<Namespace>> {
         let mut all = self.namespaces.clone();
         all.entry("default".to_owned())
             .or_insert_with(|| Arc::new(Namespace::of_the_start()));
@@ -127,19 +127,19 @@ impl State {
     }
 
     /// Returns the current version of a job.
-    pub fn job(&self, namespace: &str, id: &str) -> Option<&Arc<Job>> {
+    pub(crate) fn job(&self, namespace: &str, id: &str) -> Option<&Arc<Job>> {
         self.jobs.get(&Self::job_key(namespace, id))
     }
 
     /// Returns all stored versions of a job, newest first.
-    pub fn versions_of(&self, namespace: &str, id: &str) -> &[Arc<Job>] {
+    pub(crate) fn versions_of(&self, namespace: &str, id: &str) -> &[Arc<Job>] {
         self.job_versions
             .get(&Self::job_key(namespace, id))
             .map_or(&[], Vec::as_slice)
     }
 
     /// Returns the source of a version of a job, if it was submitted.
-    pub fn submission_of(
+    pub(crate) fn submission_of(
         &self,
         namespace: &str,
         id: &str,
@@ -152,14 +152,14 @@ impl State {
     }
 
     /// Returns the jobs that a periodic or parameterized job has started.
-    pub fn children_of<'a>(&'a self, job: &'a Job) -> impl Iterator<Item = &'a Arc<Job>> {
+    pub(crate) fn children_of<'a>(&'a self, job: &'a Job) -> impl Iterator<Item = &'a Arc<Job>> {
         let parent = job.is_periodic() || job.is_parameterized();
         let jobs = parent.then(|| self.jobs.values()).into_iter().flatten();
         jobs.filter(move |child| child.parent_id == job.id && child.namespace == job.namespace)
     }
 
     /// Returns the allocations of a job, including terminal ones.
-    pub fn allocs_of_job<'a>(
+    pub(crate) fn allocs_of_job<'a>(
         &'a self,
         namespace: &'a str,
         id: &'a str,
@@ -170,7 +170,7 @@ impl State {
     }
 
     /// Returns the allocations of a node, including terminal ones.
-    pub fn allocs_of_node<'a>(
+    pub(crate) fn allocs_of_node<'a>(
         &'a self,
         node_id: &'a str,
     ) -> impl Iterator<Item = &'a Arc<Allocation>> {
@@ -178,7 +178,7 @@ impl State {
     }
 
     /// Returns the deployments of a job, newest first.
-    pub fn deployments_of_job(&self, namespace: &str, id: &str) -> Vec<Arc<Deployment>> {
+    pub(crate) fn deployments_of_job(&self, namespace: &str, id: &str) -> Vec<Arc<Deployment>> {
         let mut found: Vec<_> = self
             .deployments
             .values()
@@ -190,7 +190,7 @@ impl State {
     }
 
     /// Returns the evaluations of a job with this status.
-    pub fn evals_of_job<'a>(
+    pub(crate) fn evals_of_job<'a>(
         &'a self,
         namespace: &'a str,
         id: &'a str,
@@ -201,7 +201,7 @@ impl State {
     }
 
     /// Returns the last index at which `table` changed, at least 1 (Nomad's clients treat 0 as 1).
-    pub fn index_of(&self, table: Table) -> u64 {
+    pub(crate) fn index_of(&self, table: Table) -> u64 {
         self.table_index.get(&table).copied().unwrap_or(1).max(1)
     }
 }

@@ -20,7 +20,7 @@ const POLL: Duration = Duration::from_millis(100);
 
 /// The position from which an offset is counted.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Origin {
+pub(crate) enum Origin {
     /// The beginning.
     #[default]
     Start,
@@ -29,7 +29,7 @@ pub enum Origin {
 
 /// A part of a stream.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Piece {
+pub(crate) enum Piece {
     /// Bytes.
     Data {
         /// The file's name, relative to the allocation's directory or to its logs.
@@ -48,11 +48,11 @@ pub enum Piece {
 }
 
 /// A stream of pieces.
-pub type PieceStream = mpsc::Receiver<Piece>;
+pub(crate) type PieceStream = mpsc::Receiver<Piece>;
 
 /// The logs of a task.
 #[derive(Clone, Debug)]
-pub struct Logs {
+pub(crate) struct Logs {
     /// `alloc/logs`.
     pub dir: PathBuf,
     /// The task's name.
@@ -120,7 +120,7 @@ impl Logs {
 
 /// What is streamed.
 #[derive(Clone, Debug)]
-pub enum Source {
+pub(crate) enum Source {
     /// One file: its path, and its name in the frames.
     File(PathBuf, String),
     /// A task's logs.
@@ -132,7 +132,7 @@ pub enum Source {
 ///
 /// # Errors
 /// If the task has no logs.
-pub fn follow(
+pub(crate) fn follow(
     source: Source,
     offset: u64,
     origin: Origin,

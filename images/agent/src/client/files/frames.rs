@@ -15,7 +15,7 @@ use super::follow::{Piece, PieceStream};
 const HEARTBEAT: Duration = Duration::from_secs(1);
 
 /// Returns only the bytes.
-pub fn plain_body(streamed: PieceStream) -> Body {
+pub(crate) fn plain_body(streamed: PieceStream) -> Body {
     let pieces = stream::unfold(streamed, async |mut streamed| {
         loop {
             match streamed.recv().await? {
@@ -28,7 +28,7 @@ pub fn plain_body(streamed: PieceStream) -> Body {
 }
 
 /// Returns JSON objects that contain the bytes in base64.
-pub fn framed_body(streamed: PieceStream) -> Body {
+pub(crate) fn framed_body(streamed: PieceStream) -> Body {
     let frames = stream::unfold(streamed, async |mut streamed| {
         let frame = match tokio::time::timeout(HEARTBEAT, streamed.recv()).await {
             Ok(Some(piece)) => frame(piece),

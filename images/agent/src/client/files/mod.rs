@@ -14,12 +14,12 @@ use rehearse_hcl::duration::Nanos;
 use rehearse_jobspec::clock;
 use serde::Serialize;
 
-pub use follow::{Logs, Origin, Piece, PieceStream, Source, follow};
-pub use frames::{framed_body, plain_body};
+pub(crate) use follow::{Logs, Origin, Piece, PieceStream, Source, follow};
+pub(crate) use frames::{framed_body, plain_body};
 
 /// Why a file cannot be read. The messages are the same as in Nomad.
 #[derive(Debug, thiserror::Error)]
-pub enum FileError {
+pub(crate) enum FileError {
     /// It is outside of the allocation's directory.
     #[error("Path escapes the alloc directory")]
     Escapes,
@@ -67,7 +67,7 @@ impl FileError {
 /// Information about a file (Nomad's `AllocFileInfo`).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "PascalCase")]
-pub struct FileInfo {
+pub(crate) struct FileInfo {
     pub name: String,
     pub is_dir: bool,
     pub size: u64,
@@ -81,7 +81,7 @@ pub struct FileInfo {
 ///
 /// # Errors
 /// If the path is outside of the directory, or in a task's `secrets`.
-pub fn locate(root: &Path, path: &str) -> Result<PathBuf, FileError> {
+pub(crate) fn locate(root: &Path, path: &str) -> Result<PathBuf, FileError> {
     let mut clean = PathBuf::new();
     for part in Path::new(path).components() {
         match part {
@@ -110,7 +110,7 @@ pub fn locate(root: &Path, path: &str) -> Result<PathBuf, FileError> {
 ///
 /// # Errors
 /// If it does not exist, or is not allowed.
-pub fn list(root: &Path, path: &str) -> Result<Vec<FileInfo>, FileError> {
+pub(crate) fn list(root: &Path, path: &str) -> Result<Vec<FileInfo>, FileError> {
     let dir = locate(root, path)?;
     let refused = |error: io::Error| FileError::system("open", path, &error);
     let mut found = Vec::new();
@@ -129,7 +129,7 @@ pub fn list(root: &Path, path: &str) -> Result<Vec<FileInfo>, FileError> {
 ///
 /// # Errors
 /// The same as [`list`].
-pub fn stat(root: &Path, path: &str) -> Result<FileInfo, FileError> {
+pub(crate) fn stat(root: &Path, path: &str) -> Result<FileInfo, FileError> {
     let full = locate(root, path)?;
     let meta = std::fs::metadata(&full);
     let meta = meta.map_err(|error| FileError::system("stat", path, &error))?;
@@ -145,7 +145,7 @@ pub fn stat(root: &Path, path: &str) -> Result<FileInfo, FileError> {
 ///
 /// # Errors
 /// The same as [`list`], or if it is a directory.
-pub fn resolve_file(root: &Path, path: &str) -> Result<PathBuf, FileError> {
+pub(crate) fn resolve_file(root: &Path, path: &str) -> Result<PathBuf, FileError> {
     let full = locate(root, path)?;
     let meta = std::fs::metadata(&full);
     let meta = meta.map_err(|error| FileError::system("stat", path, &error))?;

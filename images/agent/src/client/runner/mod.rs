@@ -47,7 +47,7 @@ pub(super) enum Message {
 
 /// The state of an allocation on this node.
 #[derive(Clone, Debug, Default)]
-pub struct View {
+pub(crate) struct View {
     pub namespace: String,
     pub tasks: BTreeMap<String, TaskState>,
     /// The first process of each running task. Its ID is also that of the process group.

@@ -20,7 +20,7 @@ use tokio::task::{JoinHandle, JoinSet};
 use super::logs::{RotatedFile, Rotation};
 use super::raw_exec::Exit;
 
-pub use request::{ContainerContext, config_problem};
+pub(crate) use request::{ContainerContext, config_problem};
 pub(crate) use request::{NOT_SIMULATED, login};
 
 /// Pause between requests for the state of a task.
@@ -34,7 +34,7 @@ const CREATE_TRIES: usize = 20;
 
 /// The container engine of a client.
 #[derive(Clone, Debug)]
-pub struct Docker {
+pub(crate) struct Docker {
     engine: Engine,
     /// Its version, e.g. `28.5.2`.
     pub version: String,
@@ -42,14 +42,14 @@ pub struct Docker {
 
 /// Data to find a task's container again.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ContainerHandle {
+pub(crate) struct ContainerHandle {
     /// The container's ID.
     pub container: String,
 }
 
 /// The task to start. All variables are already replaced.
 #[derive(Clone, Debug)]
-pub struct TaskConfig {
+pub(crate) struct TaskConfig {
     /// The container's name.
     pub name: String,
     pub request: Value,
@@ -65,7 +65,7 @@ pub struct TaskConfig {
 
 impl Docker {
     /// Returns the engine that listens on a socket, or will do so soon.
-    pub fn at(socket: &Path, version: String) -> Self {
+    pub(crate) fn at(socket: &Path, version: String) -> Self {
         let engine = Engine::at(socket);
         Self { engine, version }
     }
@@ -74,7 +74,7 @@ impl Docker {
     ///
     /// # Errors
     /// If it does not answer in time.
-    pub async fn wait_until_ready(&self) -> Result<(), String> {
+    pub(crate) async fn wait_until_ready(&self) -> Result<(), String> {
         let mut last = String::new();
         for _ in 0..READY_TRIES {
             match self.engine.ask(Method::GET, "/version", None).await {
@@ -90,7 +90,7 @@ impl Docker {
     ///
     /// # Errors
     /// If the engine returns an error.
-    pub async fn must_pull(&self, config: &TaskConfig) -> Result<bool, String> {
+    pub(crate) async fn must_pull(&self, config: &TaskConfig) -> Result<bool, String> {
         let path = format!("/images/{}/json", config.image());
         match self.engine.ask(Method::GET, &path, None).await {
             Ok(_) => Ok(false),
@@ -103,7 +103,7 @@ impl Docker {
     ///
     /// # Errors
     /// If the registry or the engine returns an error.
-    pub async fn pull(&self, config: &TaskConfig) -> Result<(), String> {
+    pub(crate) async fn pull(&self, config: &TaskConfig) -> Result<(), String> {
         let image = config.image();
         let failed = |why: String| format!("Failed to pull `{image}`: {why}");
         let path = format!("/images/create?fromImage={}", escaped(&with_tag(image)));
@@ -134,7 +134,7 @@ impl Docker {
     ///
     /// # Errors
     /// If the engine returns an error. The message begins like Nomad's, e.g. `Failed to start container`.
-    pub async fn start(&self, config: &TaskConfig) -> Result<Container, String> {
+    pub(crate) async fn start(&self, config: &TaskConfig) -> Result<Container, String> {
         let created = self.create(config).await;
         let id = created.map_err(|error| format!("Failed to create container: {error}"))?;
         let path = format!("/containers/{id}/start");
@@ -146,7 +146,11 @@ impl Docker {
     }
 
     /// Takes over a container that the agent started before a restart; `None` if it no longer exists.
-    pub async fn attach(&self, config: &TaskConfig, handle: &ContainerHandle) -> Option<Container> {
+    pub(crate) async fn attach(
+        &self,
+        config: &TaskConfig,
+        handle: &ContainerHandle,
+    ) -> Option<Container> {
         let path = format!("/containers/{}/json", handle.container);
         match self.engine.ask(Method::GET, &path, None).await {
             Err(error) if error.is_missing() => None,
@@ -312,7 +316,7 @@ async fn copy_logs(engine: &Engine, path: &str, tty: bool, config: &TaskConfig) 
 }
 
 /// A running container.
-pub struct Container {
+pub(crate) struct Container {
     docker: Docker,
     id: String,
     follower: JoinHandle<Exit>,
@@ -327,20 +331,20 @@ impl Drop for Container {
 
 impl Container {
     /// Returns the data to find it again.
-    pub fn handle(&self) -> ContainerHandle {
+    pub(crate) fn handle(&self) -> ContainerHandle {
         ContainerHandle {
             container: self.id.clone(),
         }
     }
 
     /// Waits for its end and its output. May be cancelled and called again.
-    pub async fn wait(&mut self) -> Exit {
+    pub(crate) async fn wait(&mut self) -> Exit {
         let failed = |_| Exit::of(1, 0);
         (&mut self.follower).await.unwrap_or_else(failed)
     }
 
     /// Sends a signal to its first process.
-    pub fn signal(&self, signal: Signal) {
+    pub(crate) fn signal(&self, signal: Signal) {
         let path = format!("/containers/{}/kill?signal={}", self.id, signal.as_str());
         let engine = self.docker.engine.clone();
         task::spawn(async move {

@@ -72,7 +72,7 @@ pub(crate) const NOT_SIMULATED: &[&str] = &[
 ];
 
 /// Returns what is wrong with a `config` block.
-pub fn config_problem(config: Option<&Map<String, Value>>) -> Option<String> {
+pub(crate) fn config_problem(config: Option<&Map<String, Value>>) -> Option<String> {
     let mut keys = config.into_iter().flat_map(Map::keys);
     let problem = match keys.find(|key| !SUPPORTED.contains(&key.as_str())) {
         // Simulated agents only have networks of groups.
@@ -95,7 +95,7 @@ pub fn config_problem(config: Option<&Map<String, Value>>) -> Option<String> {
 }
 
 /// Data for a task's container in addition to the `config` block, in which all variables are already replaced.
-pub struct ContainerContext<'a> {
+pub(crate) struct ContainerContext<'a> {
     /// Its environment.
     pub env: &'a BTreeMap<String, String>,
     /// Its user; empty for the image's default.
@@ -141,7 +141,7 @@ fn block_entries(config: &Map<String, Value>, key: &str) -> Map<String, Value> {
 
 impl ContainerContext<'_> {
     /// Returns the request that creates the container.
-    pub fn request(&self, config: &Map<String, Value>) -> Value {
+    pub(crate) fn request(&self, config: &Map<String, Value>) -> Value {
         let command = config.get("command").filter(|command| !command.is_null());
         let command: Vec<&Value> = command
             .into_iter()

@@ -13,7 +13,7 @@ use serde_json::Value;
 
 /// Why an expression cannot be used.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum FilterError {
+pub(crate) enum FilterError {
     /// It is not valid, or does not match the objects of the list.
     #[error("{0}")]
     Invalid(String),
@@ -24,7 +24,7 @@ pub enum FilterError {
 
 /// A parsed expression.
 #[derive(Debug)]
-pub struct Filter(Expression);
+pub(crate) struct Filter(Expression);
 
 #[derive(Debug)]
 enum Expression {
@@ -67,7 +67,7 @@ impl Filter {
     ///
     /// # Errors
     /// If it is not valid. The text contains line and column, as in go-bexpr.
-    pub fn new(text: &str) -> Result<Self, FilterError> {
+    pub(crate) fn new(text: &str) -> Result<Self, FilterError> {
         parse::parse(text).map(Self)
     }
 
@@ -76,7 +76,7 @@ impl Filter {
     /// # Errors
     /// If such objects do not have the field, or if a number or a boolean is compared with something
     /// else.
-    pub fn accepts(&self, object: &Value) -> Result<bool, FilterError> {
+    pub(crate) fn accepts(&self, object: &Value) -> Result<bool, FilterError> {
         accepts(&self.0, object)
     }
 }

@@ -9,12 +9,12 @@ use serde_json::{Map, Value, json};
 use super::{fields, job, without_empty};
 
 /// Returns a full allocation.
-pub fn alloc(alloc: &Allocation) -> Value {
+pub(crate) fn alloc(alloc: &Allocation) -> Value {
     without_empty(alloc_object(alloc))
 }
 
 /// Returns an allocation with its empty fields, for filters.
-pub fn alloc_fields(alloc: &Allocation) -> Value {
+pub(crate) fn alloc_fields(alloc: &Allocation) -> Value {
     Value::Object(alloc_object(alloc))
 }
 
@@ -65,7 +65,7 @@ fn task_resources(alloc: &Allocation) -> Value {
 }
 
 /// Returns an allocation as in lists.
-pub fn alloc_stub(alloc: &Allocation, resources: bool, with_tasks: bool) -> Value {
+pub(crate) fn alloc_stub(alloc: &Allocation, resources: bool, with_tasks: bool) -> Value {
     let job = alloc.job.as_ref();
     let mut stub = json!({
         "ID": alloc.id,

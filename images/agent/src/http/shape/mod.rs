@@ -16,7 +16,7 @@ use serde_json::{Map, Value, json};
 use self::allocation::{old_resources, time};
 use crate::state::State;
 
-pub use self::allocation::{alloc, alloc_fields, alloc_stub};
+pub(crate) use self::allocation::{alloc, alloc_fields, alloc_stub};
 
 /// Returns an object's fields.
 fn fields(value: impl serde::Serialize) -> Map<String, Value> {
@@ -40,7 +40,7 @@ fn without_empty(mut object: Map<String, Value>) -> Value {
 }
 
 /// Returns a full node, without its secret.
-pub fn node(node: &Node) -> Value {
+pub(crate) fn node(node: &Node) -> Value {
     let mut object = fields(node);
     object.insert("SecretID".to_owned(), json!(""));
     object.insert(
@@ -77,7 +77,7 @@ fn computed_class(node: &Node) -> String {
 }
 
 /// Returns a node as in lists.
-pub fn node_stub(node: &Node, resources: bool) -> Value {
+pub(crate) fn node_stub(node: &Node, resources: bool) -> Value {
     let address = match node.http_addr.parse::<std::net::SocketAddr>() {
         Ok(address) => address.ip().to_string(),
         Err(_) => String::new(),
@@ -152,7 +152,7 @@ fn reserved() -> Value {
 }
 
 /// Returns a full job, with those parts of Nomad's jobs that are never set here.
-pub fn job(job: &Job) -> Value {
+pub(crate) fn job(job: &Job) -> Value {
     let mut object = fields(job);
     let unset = json!({
         "Multiregion": null, "NomadTokenID": "", "ConsulNamespace": "", "VaultNamespace": "",
@@ -208,7 +208,7 @@ fn add_to(owner: &mut Value, name: &str, defaults: &Value) {
 }
 
 /// Returns a job as in its file. Values that are missing there, or that are set by servers, are `null`.
-pub fn job_as_written(written: &Job, omitted: &OmittedFields) -> Value {
+pub(crate) fn job_as_written(written: &Job, omitted: &OmittedFields) -> Value {
     let mut shown = job(written);
     for (name, value) in shown.as_object_mut().into_iter().flatten() {
         let left_out = value.as_str() == Some("")
@@ -230,7 +230,7 @@ pub fn job_as_written(written: &Job, omitted: &OmittedFields) -> Value {
 }
 
 /// Returns a job as in lists. It has no `Version`.
-pub fn job_stub(state: &State, job: &Job, meta: bool) -> Value {
+pub(crate) fn job_stub(state: &State, job: &Job, meta: bool) -> Value {
     let mut stub = json!({
         "ID": job.id,
         "ParentID": job.parent_id,
@@ -259,7 +259,7 @@ pub fn job_stub(state: &State, job: &Job, meta: bool) -> Value {
 }
 
 /// Returns the number of allocations of each group, by state.
-pub fn job_summary(state: &State, job: &Job) -> Value {
+pub(crate) fn job_summary(state: &State, job: &Job) -> Value {
     let mut groups = Map::new();
     for group in &job.task_groups {
         groups.insert(group.name.clone(), counts(state, job, &group.name));
@@ -294,7 +294,7 @@ fn children(state: &State, job: &Job) -> Value {
 }
 
 /// Returns the last index at which something changed that a summary contains.
-pub fn summary_index(state: &State, job: &Job) -> u64 {
+pub(crate) fn summary_index(state: &State, job: &Job) -> u64 {
     let allocs = state.allocs_of_job(&job.namespace, &job.id);
     let newest = allocs.map(|alloc| alloc.modify_index).max();
     let child = state.children_of(job).map(|child| child.modify_index).max();
@@ -331,12 +331,12 @@ fn queued(state: &State, job: &Job, group: &str) -> i64 {
 }
 
 /// Returns a full evaluation.
-pub fn eval(eval: &Evaluation) -> Value {
+pub(crate) fn eval(eval: &Evaluation) -> Value {
     without_empty(eval_object(eval))
 }
 
 /// Returns an evaluation with its empty fields, for filters.
-pub fn eval_fields(eval: &Evaluation) -> Value {
+pub(crate) fn eval_fields(eval: &Evaluation) -> Value {
     Value::Object(eval_object(eval))
 }
 
@@ -346,7 +346,7 @@ fn eval_object(eval: &Evaluation) -> Map<String, Value> {
     object
 }
 
-pub fn deployment(deployment: &Deployment) -> Value {
+pub(crate) fn deployment(deployment: &Deployment) -> Value {
     let mut object = fields(deployment);
     let mut groups = Map::new();
     for (name, group) in &deployment.task_groups {
@@ -368,7 +368,7 @@ pub fn deployment(deployment: &Deployment) -> Value {
 }
 
 /// Returns a full token, for management tokens and its owner.
-pub fn token(state: &State, token: &AclToken) -> Value {
+pub(crate) fn token(state: &State, token: &AclToken) -> Value {
     let mut object = fields(token);
     // The current names of its roles. Deleted roles are missing.
     let links = token.roles.iter().flatten();
@@ -391,7 +391,7 @@ pub fn token(state: &State, token: &AclToken) -> Value {
 }
 
 /// Returns a token as in lists.
-pub fn token_stub(state: &State, token: &AclToken) -> Value {
+pub(crate) fn token_stub(state: &State, token: &AclToken) -> Value {
     let mut stub = self::token(state, token);
     if let Some(fields) = stub.as_object_mut() {
         fields.remove("SecretID");

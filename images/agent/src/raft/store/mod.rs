@@ -41,7 +41,7 @@ type Entry = openraft::Entry<TypeConfig>;
 
 /// Why the store cannot be opened.
 #[derive(Debug, thiserror::Error)]
-pub enum StoreError {
+pub(crate) enum StoreError {
     /// The folder cannot be created.
     #[error("cannot create `{path}`")]
     Folder {
@@ -103,7 +103,7 @@ impl StorageBackend for Unsynced {
 
 /// The redb file. Cloning it is cheap.
 #[derive(Clone)]
-pub struct Store {
+pub(crate) struct Store {
     db: Arc<Database>,
 }
 
@@ -129,7 +129,7 @@ impl Store {
     ///
     /// # Errors
     /// If the folder cannot be created, or the file is damaged or in use.
-    pub fn open(folder: &Path) -> Result<Self, StoreError> {
+    pub(crate) fn open(folder: &Path) -> Result<Self, StoreError> {
         std::fs::create_dir_all(folder).map_err(|source| StoreError::Folder {
             path: folder.to_owned(),
             source,

@@ -118,7 +118,7 @@ impl State {
     }
 
     /// Returns whether registering `job` would not change anything that a user can set.
-    pub fn is_same_spec(&self, job: &Job) -> bool {
+    pub(crate) fn is_same_spec(&self, job: &Job) -> bool {
         self.job(&job.namespace, &job.id).is_some_and(|old| {
             let mut new = job.clone();
             new.status = old.status;

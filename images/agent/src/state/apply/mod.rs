@@ -34,7 +34,7 @@ impl State {
     ///
     /// `raft_index` is the index of the entry in Raft. After a restore, the indexes of the API are
     /// higher.
-    pub fn apply(&mut self, raft_index: u64, command: &Command) -> Applied {
+    pub(crate) fn apply(&mut self, raft_index: u64, command: &Command) -> Applied {
         let index = self.pass(raft_index).index;
         if let Command::Restore { archive } = command {
             return self.restore(raft_index, unwrap(archive));
@@ -45,7 +45,7 @@ impl State {
     }
 
     /// Applies an entry that changes nothing.
-    pub fn pass(&mut self, raft_index: u64) -> Applied {
+    pub(crate) fn pass(&mut self, raft_index: u64) -> Applied {
         self.index = raft_index + self.index_shift;
         Applied {
             index: self.index,
@@ -58,7 +58,11 @@ impl State {
     ///
     /// Separate from [`Self::apply`], so that a large snapshot can be unpacked before the state is
     /// locked.
-    pub fn restore(&mut self, raft_index: u64, snapshot: Result<Self, ArchiveError>) -> Applied {
+    pub(crate) fn restore(
+        &mut self,
+        raft_index: u64,
+        snapshot: Result<Self, ArchiveError>,
+    ) -> Applied {
         let passed = self.pass(raft_index);
         let snapshot = match snapshot {
             Ok(snapshot) => snapshot,
