@@ -1,7 +1,7 @@
 //! Reads a Terraform configuration with the values of its variables. Like Terraform, this also reads the environment
 //! (`TF_VAR_NAME`, `TF_CLI_ARGS`, `TF_WORKSPACE`, `TF_DATA_DIR`).
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use rehearse_hcl::source::Site;

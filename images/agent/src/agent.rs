@@ -327,7 +327,6 @@ fn info(config: &AgentConfig) -> AgentInfo {
         datacenter: config.datacenter.clone(),
         version: version::announced(),
         rpc_addr: config.advertise.rpc,
-        http_addr: config.advertise.http,
         bootstrap_expect: config.server.as_ref().map_or(0, |s| s.bootstrap_expect),
         config: api_config(config),
         inert: config.inert.iter().cloned().collect(),

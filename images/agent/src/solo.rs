@@ -299,7 +299,6 @@ impl Server {
             datacenter: "dc1".to_owned(),
             version: rehearse_jobspec::version::followed().to_string(),
             rpc_addr: OWN.parse().unwrap(),
-            http_addr: "10.0.0.1:4646".parse().unwrap(),
             bootstrap_expect: 1,
             config: json!({ "DataDir": "/opt/nomad/data" }),
             inert: Vec::new(),

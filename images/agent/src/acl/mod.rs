@@ -14,7 +14,7 @@ use rehearse_jobspec::types::{AclToken, TokenType};
 use rehearse_tools::plant::{self, Plant};
 
 use crate::state::State;
-pub(crate) use policy::{Level, Policy, PolicyError};
+pub(crate) use policy::{Level, Policy};
 
 /// The name of the policy for requests without a token.
 const ANONYMOUS: &str = "anonymous";

@@ -16,7 +16,7 @@ use rehearse_jobspec::types::{
 use rehearse_tools::plant::{self, Plant};
 use tokio::sync::mpsc;
 
-pub(crate) use from_commands::{Removed, created, removed};
+pub(crate) use from_commands::{created, removed};
 
 /// The number of batches that are kept (`event_buffer_size`).
 const BATCHES_MAX: usize = 100;

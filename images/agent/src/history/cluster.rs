@@ -277,7 +277,6 @@ fn serve(
             datacenter: config.datacenter.clone(),
             version: rehearse_jobspec::version::followed().to_string(),
             rpc_addr: config.advertise.rpc,
-            http_addr: config.advertise.http,
             bootstrap_expect: 3,
             config: serde_json::Value::Null,
             inert: Vec::new(),

@@ -72,8 +72,6 @@ pub(crate) struct AgentInfo {
     pub version: String,
     /// The advertised RPC address.
     pub rpc_addr: SocketAddr,
-    /// The advertised HTTP address.
-    pub http_addr: SocketAddr,
     /// `bootstrap_expect`; 0 for a client.
     pub bootstrap_expect: u64,
     /// The agent's configuration in Nomad's JSON (`config` of `agent/self`). `Version` is added later.

@@ -64,8 +64,7 @@ use axum::routing::{MethodRouter, post};
 pub(crate) use client::client_router;
 pub(crate) use client_requests::own_router;
 pub(crate) use context::{
-    AgentInfo, ClientContext, Context, Forward, ForwardError, Forwarded, HOP_HEADER,
-    NOT_LEADER_HEADER, Settings,
+    AgentInfo, ClientContext, Context, Forward, ForwardError, Forwarded, Settings,
 };
 pub(crate) use gate::gate;
 pub(crate) use gossip::force_leave;

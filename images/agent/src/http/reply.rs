@@ -79,10 +79,6 @@ impl ApiError {
             ..Self::server("No cluster leader")
         }
     }
-
-    pub(crate) fn status(&self) -> StatusCode {
-        self.status
-    }
 }
 
 impl From<ConsensusError> for ApiError {

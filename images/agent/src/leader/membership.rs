@@ -154,7 +154,7 @@ fn removals(config: &AutopilotConfig, health: &Health) -> Vec<PeerChange> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::leader::ServerHealth;
+    use crate::leader::autopilot::ServerHealth;
 
     fn member(n: u8, status: &str) -> Member {
         let tags = [

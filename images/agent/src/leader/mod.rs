@@ -38,16 +38,11 @@ use tokio::time::Instant;
 use crate::consensus::Leadership;
 use crate::http::Context;
 use crate::state::Command;
-pub(crate) use autopilot::{
-    AutopilotConfig, Health, ServerHealth, autopilot_config, autopilot_health,
-};
+pub(crate) use autopilot::{AutopilotConfig, autopilot_config, autopilot_health};
 pub(crate) use calendar::launch;
 pub(crate) use evals::{new_eval, node_evals};
 pub(crate) use garbage::{Age, garbage};
-pub(crate) use rpc::{
-    AllocsReply, AllocsRequest, HeartbeatRequest, MayRequest, RegisterRequest, UpdateRequest,
-    rpc_routes,
-};
+pub(crate) use rpc::{MayRequest, rpc_routes};
 
 /// The state that only a leader has.
 #[derive(Debug, Default)]

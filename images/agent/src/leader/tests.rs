@@ -11,7 +11,8 @@ use rehearse_jobspec::types::{
 };
 use serde_json::{Value, json};
 
-use super::{Age, AllocsReply, garbage};
+use super::rpc::AllocsReply;
+use super::{Age, garbage};
 use crate::client::HeartbeatReply;
 use crate::consensus::Consensus as _;
 use crate::http::Settings;

@@ -27,7 +27,7 @@ use uuid::Uuid;
 pub(crate) use replica::{RaftSettings, Replica, ReplicaError};
 pub(crate) use routes::servers_only;
 pub(crate) use routes::{RaftStatus, routes};
-pub(crate) use store::{Store, StoreError};
+pub(crate) use store::Store;
 
 use crate::consensus::ConsensusError;
 use crate::state::{Applied, Command};

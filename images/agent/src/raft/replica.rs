@@ -173,6 +173,7 @@ impl Replica {
     }
 
     /// Stops the replica.
+    #[cfg(test)]
     pub(crate) async fn shut_down(&self) {
         if let Err(problem) = self.raft.shutdown().await {
             tracing::error!(target: "nomad.raft", %problem, "raft ended badly");

@@ -25,7 +25,7 @@ mod usage;
 use std::collections::BTreeMap;
 
 use rehearse_hcl::duration::Nanos;
-use rehearse_jobspec::types::{EvalStatus, Evaluation, Job, JobType};
+use rehearse_jobspec::types::{Evaluation, JobType};
 use rehearse_jobspec::version;
 use semver::Version;
 use serde::{Deserialize, Serialize};
@@ -112,32 +112,6 @@ pub(crate) fn process(state: &State, eval: &Evaluation, now: Nanos) -> Outcome {
         outcome.evals[0].plan_annotations = Some(annotations(&outcome.desired));
     }
     outcome
-}
-
-/// Returns what registering `job` would change, without registering it (`job plan`). For this, the job
-/// is evaluated in a copy of the state.
-pub(crate) fn dry_run(state: &State, job: &Job, now: Nanos) -> Outcome {
-    let mut planned = state.clone();
-    let mut job = job.clone();
-    let key = State::job_key(&job.namespace, &job.id);
-    if let Some(old) = planned.jobs.get(&key) {
-        job.version = old.version + 1;
-        job.create_index = old.create_index;
-    } else {
-        job.create_index = state.index + 1;
-    }
-    job.modify_index = state.index + 1;
-    let eval = Evaluation {
-        id: "dry-run".to_owned(),
-        namespace: job.namespace.clone(),
-        job_id: job.id.clone(),
-        priority: job.priority,
-        eval_type: job.job_type,
-        status: EvalStatus::Pending,
-        ..Evaluation::default()
-    };
-    planned.jobs.insert(key, std::sync::Arc::new(job));
-    process(&planned, &eval, now)
 }
 
 #[cfg(test)]

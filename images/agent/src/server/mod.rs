@@ -131,13 +131,6 @@ impl Server {
     }
 }
 
-impl Server {
-    /// Stops the server. Its ports and files are free shortly after this.
-    pub(crate) async fn shut_down(self) {
-        self.replica.shut_down().await;
-    }
-}
-
 /// Waits for a task, and aborts it if this future is dropped.
 async fn run_to_end(task: tokio::task::JoinHandle<()>) {
     struct Abort(tokio::task::AbortHandle);

@@ -96,7 +96,6 @@ tls {{
             datacenter: config.datacenter.clone(),
             version: rehearse_jobspec::version::followed().to_string(),
             rpc_addr: config.advertise.rpc,
-            http_addr: config.advertise.http,
             bootstrap_expect: 3,
             config: serde_json::Value::Null,
             inert: Vec::new(),
@@ -198,7 +197,7 @@ async fn without_the_expected_number_of_servers_there_is_no_cluster() {
     for server in &servers {
         assert!(!server.replica.is_configured().await);
     }
-    servers.pop().unwrap().shut_down().await;
+    servers.pop().unwrap().replica.shut_down().await;
     // If the file exists, it is used, and not the configuration.
     let keyring = cluster.folder.path().join("server-3/server/serf.keyring");
     std::fs::remove_file(keyring).unwrap();

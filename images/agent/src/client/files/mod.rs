@@ -14,7 +14,7 @@ use rehearse_hcl::duration::Nanos;
 use rehearse_jobspec::clock;
 use serde::Serialize;
 
-pub(crate) use follow::{Logs, Origin, Piece, PieceStream, Source, follow};
+pub(crate) use follow::{Logs, Origin, PieceStream, Source, follow};
 pub(crate) use frames::{framed_body, plain_body};
 
 /// Why a file cannot be read. The messages are the same as in Nomad.

@@ -2,6 +2,7 @@ use std::fs;
 
 use http_body_util::BodyExt as _;
 
+use super::follow::Piece;
 use super::*;
 
 fn alloc_dir() -> tempfile::TempDir {

@@ -9,7 +9,8 @@ use serde_json::json;
 use tower::ServiceExt;
 
 use super::with_job;
-use crate::http::{ClientContext, Forwarded, HOP_HEADER, NOT_LEADER_HEADER, client_router};
+use crate::http::context::{HOP_HEADER, NOT_LEADER_HEADER};
+use crate::http::{ClientContext, Forwarded, client_router};
 use crate::solo::{OTHER, OWN, Relay, RelayFailure, Server, service};
 
 #[tokio::test]

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rehearse_jobspec::types::{
     AllocClientStatus, AllocDesiredStatus, Allocation, DeploymentStatus, DesiredTransition,
-    EvalTrigger, NodeStatus, SECOND,
+    EvalStatus, EvalTrigger, Job, NodeStatus, SECOND,
 };
 
 use super::world::{World, from_hcl, job};
@@ -442,6 +442,32 @@ fn a_system_job_runs_once_on_every_node() {
     world.stop(&job);
     world.settle();
     assert!(world.wanted().is_empty());
+}
+
+/// Returns what registering `job` would change, without registering it. For this, the job
+/// is evaluated in a copy of the state.
+fn dry_run(state: &State, job: &Job, now: Nanos) -> Outcome {
+    let mut planned = state.clone();
+    let mut job = job.clone();
+    let key = State::job_key(&job.namespace, &job.id);
+    if let Some(old) = planned.jobs.get(&key) {
+        job.version = old.version + 1;
+        job.create_index = old.create_index;
+    } else {
+        job.create_index = state.index + 1;
+    }
+    job.modify_index = state.index + 1;
+    let eval = Evaluation {
+        id: "dry-run".to_owned(),
+        namespace: job.namespace.clone(),
+        job_id: job.id.clone(),
+        priority: job.priority,
+        eval_type: job.job_type,
+        status: EvalStatus::Pending,
+        ..Evaluation::default()
+    };
+    planned.jobs.insert(key, std::sync::Arc::new(job));
+    process(&planned, &eval, now)
 }
 
 #[test]
