@@ -18,6 +18,7 @@
 use std::time::Duration;
 
 use rehearse_nomad::agent_config::{CONFIG_DIR, DATA_DIR, DENIED_FINGERPRINTS, alloc_mounts_line};
+use rehearse_nomad::client::types::NodeStatus;
 use rehearse_nomad::client::{Api, ApiConfig, ApiError};
 use rehearse_nomad::environment::Environment;
 use rehearse_nomad::poll::{PollError, PollOutcome, eventually};
@@ -173,7 +174,7 @@ impl DevAgent {
             "the agent's node is ready",
             || async {
                 match api.nodes().await {
-                    Ok(nodes) if nodes.iter().any(|node| node.status == "ready") => {
+                    Ok(nodes) if nodes.iter().any(|node| node.status == NodeStatus::Ready) => {
                         PollOutcome::Done(())
                     }
                     Ok(nodes) => PollOutcome::NotYet(match nodes.first() {

@@ -5,7 +5,7 @@ use std::time::Instant;
 use futures::future::BoxFuture;
 use rehearse_cluster::Cluster;
 use rehearse_cluster::cluster::{ClusterInternals as _, disclose};
-use rehearse_nomad::client::types::{AllocStub, TaskState};
+use rehearse_nomad::client::types::{AllocStub, ClientStatus, DeploymentStatus, TaskState};
 use rehearse_nomad::client::{Api, ApiError, DEFAULT_NAMESPACE, cause};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::{self, PollError, PollOutcome, eventually};
@@ -161,7 +161,7 @@ fn failure_of(alloc: &AllocStub) -> Option<String> {
         .is_some_and(|status| status.healthy == Some(false));
     let why = match panic {
         Some(event) => event.display_message.clone(),
-        None if is_unhealthy || alloc.client_status == "failed" => {
+        None if is_unhealthy || alloc.client_status == ClientStatus::Failed => {
             cause::of(alloc).unwrap_or_default()
         }
         None => return None,
@@ -241,9 +241,9 @@ impl Deployment {
         let api = self.cluster.api().await?.in_namespace(self.namespace());
         let all = api.job_deployments(self.id()).await?;
         if let Some(rollout) = all.iter().find(|rollout| rollout.job_version == version) {
-            match rollout.status.as_str() {
-                "successful" => {}
-                "failed" | "cancelled" => {
+            match rollout.status {
+                DeploymentStatus::Successful => {}
+                DeploymentStatus::Failed | DeploymentStatus::Cancelled => {
                     return Ok(PollOutcome::Never(rollout.status_description.clone()));
                 }
                 _ => {
@@ -255,8 +255,8 @@ impl Deployment {
             }
         }
         for alloc in api.job_allocations(self.id()).await? {
-            if alloc.client_status == "pending"
-                || alloc.client_status == "running"
+            if alloc.client_status == ClientStatus::Pending
+                || alloc.client_status == ClientStatus::Running
                     && (alloc.job_version < version || alloc.is_told_to_stop())
             {
                 return Ok(PollOutcome::NotYet(format!(

@@ -1,6 +1,6 @@
 //! Decides whether the allocations that a registration or a dispatch has started all work, and says why they do not.
 
-use rehearse_nomad::client::types::AllocStub;
+use rehearse_nomad::client::types::{AllocStub, JobStatus};
 use rehearse_nomad::client::{Api, ApiError};
 use rehearse_nomad::companion::{Companion, Product};
 use rehearse_nomad::directory::AgentDirectory;
@@ -96,7 +96,7 @@ fn is_main_task(job: &Value, group: &str, task: &str) -> bool {
 }
 
 fn has_ended(alloc: &AllocStub) -> bool {
-    matches!(alloc.client_status.as_str(), "complete" | "failed" | "lost")
+    alloc.client_status.is_terminal()
 }
 
 /// Returns whether other allocations have taken over the work of this one.
@@ -124,7 +124,7 @@ async fn is_dead(servers: &AgentDirectory, job: &Value) -> Result<bool, ApiError
         .await
     {
         Err(error) if error.status() == Some(404) => Ok(true),
-        current => Ok(current?.status == "dead"),
+        current => Ok(current?.status == JobStatus::Dead),
     }
 }
 
@@ -140,7 +140,7 @@ mod tests {
             name: "a.g[0]".to_owned(),
             node_id: node.to_owned(),
             create_index,
-            desired_status: desired.to_owned(),
+            desired_status: desired.to_owned().into(),
             ..AllocStub::default()
         };
         for (kind, desired, other, expected) in [

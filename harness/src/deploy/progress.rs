@@ -3,7 +3,10 @@
 use std::collections::BTreeMap;
 
 use rehearse_nomad::client::cause;
-use rehearse_nomad::client::types::{AllocStub, Deployment, Evaluation, Job, JobRegistered};
+use rehearse_nomad::client::types::{
+    AllocStub, ClientStatus, Deployment, DeploymentStatus, EvalStatus, Evaluation, Job,
+    JobRegistered,
+};
 use rehearse_scenario::job::adapt::json::list;
 use serde_json::Value;
 
@@ -37,7 +40,7 @@ pub struct JobProgress {
     /// Number of bytes of the stream that were read.
     read: usize,
     /// Status of each evaluation, by ID.
-    evals: BTreeMap<String, String>,
+    evals: BTreeMap<String, EvalStatus>,
     /// The allocations of this registration, by ID.
     allocs: BTreeMap<String, AllocStub>,
     deployment: Option<Deployment>,
@@ -91,7 +94,7 @@ impl JobProgress {
         // After a successful deployment, an allocation may have failed since.
         if let Some(deployment) = deployment
             && deployment.job_version == self.version
-            && deployment.status != "successful"
+            && deployment.status != DeploymentStatus::Successful
         {
             lines.push(self.deployment(deployment).1);
         }
@@ -150,7 +153,7 @@ impl JobProgress {
             ));
             self.unplaced |= eval.id == self.eval;
         }
-        if eval.status == "failed" || !eval.failed_tg_allocs.is_empty() {
+        if eval.status == EvalStatus::Failed || !eval.failed_tg_allocs.is_empty() {
             self.cause = Some(line.clone());
         }
         self.evals.insert(eval.id.clone(), eval.status);
@@ -163,7 +166,7 @@ impl JobProgress {
             line.push_str(&format!(" on {}", alloc.node_name));
         }
         line.push_str(&format!(": {}", alloc.client_status));
-        if alloc.is_told_to_stop() && alloc.client_status == "running" {
+        if alloc.is_told_to_stop() && alloc.client_status == ClientStatus::Running {
             line.push_str(", stopping");
         }
         let health = alloc.deployment_status.as_ref().and_then(|s| s.healthy);
@@ -173,7 +176,7 @@ impl JobProgress {
             _ => {}
         }
         line.extend(cause::of(alloc).map(|why| format!(": {why}")));
-        if alloc.client_status == "failed" {
+        if alloc.client_status == ClientStatus::Failed {
             self.cause = Some(line.clone());
         }
         // In the event stream, unlike in lists, allocations have no job version. Those that belong to this
@@ -200,7 +203,10 @@ impl JobProgress {
         );
         let id = deployment.id.clone();
         if deployment.job_version == self.version {
-            if matches!(deployment.status.as_str(), "failed" | "cancelled") {
+            if matches!(
+                deployment.status,
+                DeploymentStatus::Failed | DeploymentStatus::Cancelled
+            ) {
                 self.cause.get_or_insert_with(|| line.clone());
             }
             self.deployment = Some(deployment);
@@ -209,7 +215,7 @@ impl JobProgress {
     }
 
     fn is_evaluated(&self) -> bool {
-        self.evals.get(&self.eval).is_some_and(|s| s == "complete")
+        self.evals.get(&self.eval) == Some(&EvalStatus::Complete)
     }
 
     /// Returns the last state of the deployment and of all allocations that are not complete, to be appended to a
@@ -223,7 +229,7 @@ impl JobProgress {
             if self
                 .allocs
                 .get(id)
-                .is_some_and(|alloc| alloc.client_status != "complete")
+                .is_some_and(|alloc| alloc.client_status != ClientStatus::Complete)
             {
                 seen.push(line);
             }
@@ -255,9 +261,9 @@ impl JobProgress {
             return Some(Stage::Placed { is_deployed: false });
         };
         let has_placed_all = self.allocs.len() as u64 >= u64::from(self.count);
-        match deployment.status.as_str() {
-            "successful" => Some(Stage::Placed { is_deployed: true }),
-            "failed" | "cancelled" => Some(Stage::Failed),
+        match deployment.status {
+            DeploymentStatus::Successful => Some(Stage::Placed { is_deployed: true }),
+            DeploymentStatus::Failed | DeploymentStatus::Cancelled => Some(Stage::Failed),
             _ if waits_for_promotion(deployment) => Some(Stage::WaitsForPromotion),
             // The deployment waits for the user, but the new version is there.
             _ if self.has_manual_health && !has_canaries(deployment) && has_placed_all => {
@@ -450,12 +456,12 @@ mod tests {
     fn if_nothing_was_started_existing_allocations_decide() {
         let alloc = |status: &str, desired: &str| AllocStub {
             id: "alloc-001".to_owned(),
-            client_status: status.to_owned(),
-            desired_status: desired.to_owned(),
+            client_status: status.to_owned().into(),
+            desired_status: desired.to_owned().into(),
             ..AllocStub::default()
         };
         let deployment = |status: &str| Deployment {
-            status: status.to_owned(),
+            status: status.to_owned().into(),
             ..Deployment::default()
         };
         for (existing, deployed, stage, counted) in [

@@ -3,7 +3,7 @@
 use rehearse_live::attach::ApiCredentials;
 use rehearse_live::cluster::ApiCredentialFiles;
 use rehearse_nomad::client::Api;
-use rehearse_nomad::client::types::NodeStub;
+use rehearse_nomad::client::types::{Eligibility, NodeStatus, NodeStub};
 
 use super::job::Driver;
 use crate::failure::Failure;
@@ -82,7 +82,7 @@ fn has_driver(node: &NodeStub, name: &str) -> bool {
 }
 
 fn is_ready(node: &NodeStub) -> bool {
-    node.status == "ready" && node.scheduling_eligibility == "eligible"
+    node.status == NodeStatus::Ready && node.scheduling_eligibility == Eligibility::Eligible
 }
 
 /// Creates an API client from the variables that `nomad` reads.

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use rehearse_nomad::client::types::{AllocStub, Job};
+use rehearse_nomad::client::types::{AllocStub, ClientStatus, Job, JobStatus};
 use rehearse_nomad::client::{Api, ApiError, Stream};
 use rehearse_nomad::interrupt::Interrupt;
 use rehearse_nomad::poll;
@@ -107,8 +107,8 @@ async fn submit(
     match api.job(id).await {
         // A command removes its job at the end. This job still exists, so not all of its reports were collected.
         Ok(job) if !job.stop => {
-            let state = match job.status.as_str() {
-                "dead" => "has ended",
+            let state = match job.status {
+                JobStatus::Dead => "has ended",
                 _ => "is already running",
             };
             reporter.message(&format!(
@@ -152,7 +152,7 @@ async fn stderr_tail(api: &Api, worker: &AllocStub) -> String {
 async fn report_last_failure(api: &Api, workers: &[AllocStub], reporter: &Reporter) {
     let failed = workers
         .iter()
-        .filter(|worker| worker.client_status == "failed");
+        .filter(|worker| worker.client_status == ClientStatus::Failed);
     if let Some(worker) = failed.max_by_key(|worker| worker.create_index) {
         let stderr = stderr_tail(api, worker).await;
         reporter.message(&format!(
@@ -221,7 +221,7 @@ impl Collector<'_> {
             for allocation in &allocations {
                 self.take_from(allocation).await?;
             }
-            let is_over = state.status == "dead";
+            let is_over = state.status == JobStatus::Dead;
             if is_over && state.stop {
                 return Ok(End::Stopped);
             }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use rehearse_nomad::client::types::AllocStub;
+use rehearse_nomad::client::types::{AllocStub, ClientStatus};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::poll::{self, PollOutcome};
@@ -215,7 +215,9 @@ async fn place_again(agents: &AgentDirectory, moved: &AllocStub, count: usize) -
         "the move of an instance",
         || async {
             let mut all = agents.job_allocations(job_id).await.unwrap_or_default();
-            all.retain(|alloc| alloc.task_group == *task_group && alloc.client_status == "running");
+            all.retain(|alloc| {
+                alloc.task_group == *task_group && alloc.client_status == ClientStatus::Running
+            });
             if all.len() == count && all.iter().all(|alloc| alloc.id != *id) {
                 PollOutcome::Done(())
             } else {

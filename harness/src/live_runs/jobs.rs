@@ -173,9 +173,7 @@ impl LiveSession<'_> {
                 "the job `{id}` exists. To replace it during the run, add `--replace-job {}`; or {OTHER}",
                 escape::shell(id)
             )
-        } else if deployment.is_some_and(|deployment| {
-            !["successful", "failed", "cancelled"].contains(&deployment.status.as_str())
-        }) {
+        } else if deployment.is_some_and(|deployment| !deployment.status.is_terminal()) {
             format!("the job `{id}` is being deployed, and could not be brought back in that state")
         } else {
             return Ok(Some(format!(

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use rehearse_cluster::cluster::ClusterInternals as _;
+use rehearse_nomad::client::types::NodeStatus;
 use rehearse_nomad::poll::{PollOutcome, eventually};
 use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::{AgentState, Target as _};
@@ -43,7 +44,7 @@ async fn a_cluster_is_secured_and_leaves_nothing_behind() {
         .await
         .unwrap();
     assert_eq!(nodes.len(), 3);
-    assert!(nodes.iter().all(|node| node.status == "ready"));
+    assert!(nodes.iter().all(|node| node.status == NodeStatus::Ready));
 
     // Requests without a certificate of the cluster's authority are refused.
     let port = cluster.agents().next().unwrap().info().api_addr.clone();

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use bollard::query_parameters::StatsOptionsBuilder;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use rehearse_cluster::docker::labels;
+use rehearse_nomad::client::types::ClientStatus;
 use rehearse_nomad::client::{Api, Query};
 use rehearse_nomad::poll::{PollOutcome, eventually, throughout};
 use serde_json::{Value, json};
@@ -49,7 +50,11 @@ async fn a_registered_job_runs_within_300_ms() {
         api.register(&small(&id)).await.unwrap();
         let running = || async {
             match api.job_allocations(&id).await {
-                Ok(allocs) if allocs.iter().any(|a| a.client_status == "running") => {
+                Ok(allocs)
+                    if allocs
+                        .iter()
+                        .any(|a| a.client_status == ClientStatus::Running) =>
+                {
                     PollOutcome::Done(())
                 }
                 Ok(allocs) => PollOutcome::NotYet(format!("{} allocations", allocs.len())),

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
-use rehearse_nomad::client::{ApiError, Call};
+use rehearse_nomad::client::{ApiError, Call, ConnectionFailure};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::{PollOutcome, eventually};
 
@@ -24,7 +24,7 @@ pub(super) async fn wait(cluster: &Cluster) -> Result<Agent<'_>, ApiError> {
             path: "/v1/status/leader".to_owned(),
             addr: format!("the leader of `{}`", cluster.name()),
         },
-        reason: error.to_string(),
+        reason: ConnectionFailure::Other(error.to_string()),
     })
 }
 

@@ -6,6 +6,7 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
+use rehearse_nomad::client::types::Eligibility;
 use rehearse_nomad::client::{Api, Exchange, Query, segment};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::files;
@@ -124,7 +125,7 @@ async fn open_and_clean(
     let servers = AgentDirectory::of(&cluster);
     let api = servers.wait_for_server().await?.into_value().api.clone();
     for node in api.nodes().await? {
-        if node.scheduling_eligibility != "eligible" {
+        if node.scheduling_eligibility != Eligibility::Eligible {
             return Err(format!("`{}` gets no new work", node.name).into());
         }
     }
@@ -159,7 +160,7 @@ async fn remove_jobs(api: &Api, within: Duration) -> Result<u64, Error> {
         };
         let mut last_index = 0;
         for alloc in allocations {
-            if matches!(alloc.client_status.as_str(), "pending" | "running") {
+            if alloc.client_status.is_active() {
                 return PollOutcome::NotYet(format!("`{}` is {}", alloc.name, alloc.client_status));
             }
             last_index = last_index.max(alloc.create_index);

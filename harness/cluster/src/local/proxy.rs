@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_nomad::client::types::NodeStatus;
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::environment::DOCKER_SOCKET;
 use rehearse_nomad::escape;
@@ -203,7 +204,7 @@ impl LocalCluster {
             .ok()?;
         nodes
             .iter()
-            .filter(|node| node.status == "ready")
+            .filter(|node| node.status == NodeStatus::Ready)
             .find_map(|node| {
                 let why = match node.drivers.get("docker") {
                     Some(driver) if driver.healthy => return None,

@@ -4,7 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::{Ipv4Addr, SocketAddrV4};
 
 use futures::{StreamExt as _, stream};
-use rehearse_nomad::client::types::{Member, Members, Node, NodeStub, RaftConfiguration};
+use rehearse_nomad::client::types::{
+    Eligibility, Member, MemberStatus, Members, Node, NodeStatus, NodeStub, RaftConfiguration,
+};
 use rehearse_nomad::client::{ApiError, ReadOnlyApi, segment};
 use rehearse_nomad::spec::Role;
 use serde::Deserialize;
@@ -40,7 +42,7 @@ impl LiveAgents {
         let peers = peer_names(api, &members, intent).await.map_err(explain)?;
         for member in members.own() {
             let server = LiveAgentInfo::of_member(member, &live_agents.region);
-            if member.status == "alive" || peers.contains(&member.name) {
+            if member.status == MemberStatus::Alive || peers.contains(&member.name) {
                 live_agents.agents.push(server?);
             } else {
                 live_agents.down.extend(server.ok());
@@ -56,7 +58,7 @@ impl LiveAgents {
             ));
         }
         let mut stubs: Vec<NodeStub> = api.get("nodes").await.map_err(explain)?;
-        let down = stubs.extract_if(.., |node| node.status == "down");
+        let down = stubs.extract_if(.., |node| node.status == NodeStatus::Down);
         live_agents.down.extend(down.map(LiveAgentInfo::of_stub));
         intent.check_size(stubs.len())?;
         let mut clients = stream::iter(stubs)
@@ -98,7 +100,7 @@ async fn peer_names(
             .own()
             .filter(|member| member.addr.parse() == Ok(address));
         // A new server may have the address of the one that it has replaced.
-        let member = there.max_by_key(|member| member.status == "alive");
+        let member = there.max_by_key(|member| member.status == MemberStatus::Alive);
         names.extend(member.map(|member| member.name.clone()));
     }
     Ok(names)
@@ -132,7 +134,7 @@ impl LiveAgentInfo {
         Ok(Self {
             id: value(&member.tags, "id").to_owned(),
             version: value(&member.tags, "build").to_owned(),
-            has_failed: member.status != "alive",
+            has_failed: member.status != MemberStatus::Alive,
             ..Self::new(name, Role::Server, address)
         })
     }
@@ -158,7 +160,8 @@ impl LiveAgentInfo {
                 (0, _) | (_, 0) => (20_000, 32_000),
                 range => range,
             },
-            takes_work: node.status == "ready" && node.scheduling_eligibility == "eligible",
+            takes_work: node.status == NodeStatus::Ready
+                && node.scheduling_eligibility == Eligibility::Eligible,
         };
         Ok(Self {
             id: node.id.clone(),

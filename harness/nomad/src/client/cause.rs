@@ -4,14 +4,14 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::fmt;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
-
-use serde::Deserialize;
+use std::time::SystemTime;
 
 use super::api::{Api, ApiError};
 use super::calls::segment;
 use super::query::Query;
-use super::types::{AllocStub, Evaluation, TaskEvent, TaskState};
+use super::types::{
+    AllocStub, ClientStatus, EvalStatus, Evaluation, TaskEvent, TaskState, TaskStatus,
+};
 
 /// Types of events that name a cause. The other events are only consequences.
 const CAUSES: &[&str] = &[
@@ -32,42 +32,12 @@ const UNHEALTHY: &str = "Alloc Unhealthy";
 /// How many reasons are given of each source: allocations, checks and evaluations.
 const REASONS_MAX: usize = 3;
 
-/// An evaluation with its times, which [`Evaluation`] lacks.
-#[derive(Clone, Debug, Default, PartialEq, Deserialize)]
-#[serde(rename_all = "PascalCase", default)]
-pub struct TimedEvaluation {
-    #[serde(flatten)]
-    pub info: Evaluation,
-    pub namespace: String,
-    /// In nanoseconds since 1970.
-    pub create_time: u64,
-    pub wait: u64,
-    pub wait_until: String,
-}
-
-impl TimedEvaluation {
-    pub fn created(&self) -> SystemTime {
-        UNIX_EPOCH + Duration::from_nanos(self.create_time)
-    }
-
-    /// Returns whether it waits for a retry, a reschedule delay, or for the end of `disconnect.lost_after`.
-    pub fn is_delayed(&self) -> bool {
-        self.wait > 0 || self.has_timer()
-    }
-
-    /// Returns whether the scheduler has created it for a later time.
-    fn has_timer(&self) -> bool {
-        // Go writes the year 1 for a time that is not set.
-        !self.wait_until.is_empty() && !self.wait_until.starts_with("0001-")
-    }
-}
-
 /// What Nomad says about an allocation that does not work, or about one that is missing.
 #[derive(Clone, Debug, PartialEq)]
 pub enum AllocationFailureReason {
     Event {
         allocation: String,
-        status: String,
+        status: ClientStatus,
         task: String,
         message: String,
     },
@@ -162,10 +132,10 @@ impl Api {
         let first_index = whole["CreateIndex"].as_u64().unwrap_or_default();
         let is_own = |id: &str, index: u64| id.starts_with(&id_prefix) && index >= first_index;
         let query = Query::default();
-        let mut evaluations: Vec<TimedEvaluation> = self
+        let mut evaluations: Vec<Evaluation> = self
             .get_pages(&format!("{path}evaluations"), &query)
             .await?;
-        evaluations.retain(|eval| is_own(&eval.info.job_id, eval.info.create_index));
+        evaluations.retain(|eval| is_own(&eval.job_id, eval.create_index));
         let mut allocations: Vec<AllocStub> = self
             .get_pages(&format!("{path}allocations"), &query)
             .await?;
@@ -181,19 +151,19 @@ impl Api {
 /// Returns the reasons that these allocations and evaluations give, each the newest first.
 pub fn explain(
     allocations: &[&AllocStub],
-    evaluations: &[&TimedEvaluation],
+    evaluations: &[&Evaluation],
 ) -> Vec<AllocationFailureReason> {
     let mut reasons = of_allocations(allocations);
 
-    let mut by_job: BTreeMap<&str, Vec<&TimedEvaluation>> = BTreeMap::new();
+    let mut by_job: BTreeMap<&str, Vec<&Evaluation>> = BTreeMap::new();
     for eval in evaluations {
-        by_job.entry(&eval.info.job_id).or_default().push(eval);
+        by_job.entry(&eval.job_id).or_default().push(eval);
     }
     let mut jobs = Vec::from_iter(by_job.into_values());
     for of_job in &mut jobs {
-        of_job.sort_by_key(|eval| Reverse(eval.info.create_index));
+        of_job.sort_by_key(|eval| Reverse(eval.create_index));
     }
-    jobs.sort_by_key(|of_job| Reverse(of_job[0].info.create_index));
+    jobs.sort_by_key(|of_job| Reverse(of_job[0].create_index));
 
     let of_jobs = jobs
         .iter()
@@ -209,10 +179,10 @@ fn of_allocations(allocations: &[&AllocStub]) -> Vec<AllocationFailureReason> {
 
     let (mut reasons, mut messages) = (Vec::new(), Vec::new());
     for alloc in newest_first {
-        let is_pending = alloc.client_status == "pending" && !alloc.is_told_to_stop();
+        let is_pending = alloc.client_status == ClientStatus::Pending && !alloc.is_told_to_stop();
         let mut event = telling_event(alloc);
         if event.is_none() && is_pending {
-            event = newest_event(alloc, |task, _| task.state != "running");
+            event = newest_event(alloc, |task, _| task.state != TaskStatus::Running);
         }
         let message = event.map(|(_, event)| event.display_message.trim());
         if messages.contains(&message) || event.is_none() && !is_pending {
@@ -241,26 +211,26 @@ fn of_allocations(allocations: &[&AllocStub]) -> Vec<AllocationFailureReason> {
 
 /// `evaluations` are those of one job, the newest first.
 fn of_scheduler(
-    evaluations: &[&TimedEvaluation],
+    evaluations: &[&Evaluation],
     allocations: &[&AllocStub],
 ) -> Vec<AllocationFailureReason> {
     let mut reasons = Vec::new();
-    let job = evaluations[0].info.job_id.clone();
+    let job = evaluations[0].job_id.clone();
     let pending = evaluations
         .iter()
-        .filter(|eval| eval.info.status == "pending");
-    let (delayed, due): (Vec<&TimedEvaluation>, Vec<&TimedEvaluation>) =
+        .filter(|eval| eval.status == EvalStatus::Pending);
+    let (delayed, due): (Vec<&Evaluation>, Vec<&Evaluation>) =
         pending.partition(|eval| eval.has_timer());
     if let Some(oldest) = due.last() {
         reasons.push(AllocationFailureReason::Pending {
             job: job.clone(),
-            trigger: oldest.info.triggered_by.clone(),
+            trigger: oldest.triggered_by.clone(),
             created: oldest.created(),
         });
     }
     if delayed
         .iter()
-        .any(|eval| eval.info.triggered_by == "alloc-failure")
+        .any(|eval| eval.triggered_by == "alloc-failure")
     {
         reasons.push(AllocationFailureReason::RescheduleDelay { job: job.clone() });
     }
@@ -268,20 +238,20 @@ fn of_scheduler(
     // What the scheduler said before the last change of the job no longer applies.
     let last_change = evaluations.iter().find(|eval| {
         matches!(
-            eval.info.triggered_by.as_str(),
+            eval.triggered_by.as_str(),
             "job-register" | "job-deregister"
         )
     });
-    let since = last_change.map_or(0, |eval| eval.info.create_index);
-    let mut current = Vec::from_iter(evaluations.iter().map(|eval| &eval.info));
+    let since = last_change.map_or(0, |eval| eval.create_index);
+    let mut current = evaluations.to_vec();
     current.retain(|eval| eval.create_index >= since);
     let mut finished = current
         .iter()
-        .filter(|eval| matches!(eval.status.as_str(), "complete" | "failed"));
+        .filter(|eval| matches!(eval.status, EvalStatus::Complete | EvalStatus::Failed));
     let Some(last) = finished.next() else {
         return reasons;
     };
-    if last.status == "failed" {
+    if last.status == EvalStatus::Failed {
         reasons.push(AllocationFailureReason::EvaluationFailed {
             job: job.clone(),
             description: last.status_description.clone(),
@@ -294,14 +264,16 @@ fn of_scheduler(
         .filter(|eval| !eval.failed_tg_allocs.is_empty());
     let Some(failure) = failures.max_by_key(|eval| eval.modify_index) else {
         let is_per_node = matches!(last.eval_type.as_str(), "system" | "sysbatch");
-        let is_stopped = last_change.is_some_and(|eval| eval.info.triggered_by == "job-deregister");
+        let is_stopped = last_change.is_some_and(|eval| eval.triggered_by == "job-deregister");
         if is_per_node && !is_stopped && own.is_empty() && reasons.is_empty() {
             reasons.push(AllocationFailureReason::NoNode { job });
         }
         return reasons;
     };
-    let still_applies =
-        failure.id == last.id || evaluations.iter().any(|eval| eval.info.status == "blocked");
+    let still_applies = failure.id == last.id
+        || evaluations
+            .iter()
+            .any(|eval| eval.status == EvalStatus::Blocked);
     for (group, why) in &failure.failed_tg_allocs {
         if still_applies || own.iter().all(|alloc| alloc.task_group != *group) {
             reasons.push(AllocationFailureReason::Unplaced {
@@ -342,17 +314,17 @@ pub fn of_task(events: &[TaskEvent]) -> Option<String> {
 /// Returns the event that names an allocation's problem, with its task.
 fn telling_event(alloc: &AllocStub) -> Option<(&str, &TaskEvent)> {
     let health = alloc.deployment_status.as_ref().and_then(|s| s.healthy);
-    if alloc.client_status == "failed" || health == Some(false) {
+    if alloc.client_status == ClientStatus::Failed || health == Some(false) {
         return newest_cause(alloc, |_| true)
             .or_else(|| newest_event(alloc, |_, event| event.event_type == UNHEALTHY));
     }
 
-    let is_live = matches!(alloc.client_status.as_str(), "pending" | "running");
+    let is_live = alloc.client_status.is_active();
     if !is_live {
         return None;
     }
     newest_cause(alloc, |task| {
-        task.state != "running" && task.state != "dead"
+        task.state != TaskStatus::Running && task.state != TaskStatus::Dead
     })
 }
 
@@ -492,7 +464,7 @@ mod tests {
         }
     }
 
-    fn texts(allocations: &[&AllocStub], evaluations: &[&TimedEvaluation]) -> Vec<String> {
+    fn texts(allocations: &[&AllocStub], evaluations: &[&Evaluation]) -> Vec<String> {
         Vec::from_iter(
             explain(allocations, evaluations)
                 .iter()
@@ -524,7 +496,7 @@ mod tests {
     #[test]
     fn an_evaluation_is_a_reason_only_while_it_applies() {
         const UNPLACED: &str = "Nomad cannot place `web.g`: 2 nodes evaluated, 2 exhausted: cpu";
-        let eval = |index: u64, trigger: &str, status: &str| -> TimedEvaluation {
+        let eval = |index: u64, trigger: &str, status: &str| -> Evaluation {
             let eval = json!({
                 "ID": index.to_string(), "JobID": "web", "Type": "system", "CreateIndex": index,
                 "TriggeredBy": trigger, "Status": status, "StatusDescription": "too often",
@@ -533,7 +505,7 @@ mod tests {
         };
         let mut full = eval(1, "job-register", "complete");
         let metrics = json!({ "NodesEvaluated": 2, "DimensionExhausted": { "cpu": 2 } });
-        full.info.failed_tg_allocs.insert("g".to_owned(), metrics);
+        full.failed_tg_allocs.insert("g".to_owned(), metrics);
         let mut delayed = eval(2, "alloc-failure", "pending");
         delayed.wait_until = "2030-01-01T00:00:00Z".to_owned();
         let mut retried = eval(2, "job-register", "pending");
@@ -541,7 +513,7 @@ mod tests {
         let later = eval(3, "node-update", "complete");
         let running = alloc("running", None, &[]);
 
-        let cases: [(&[&AllocStub], &[&TimedEvaluation], &str); 10] = [
+        let cases: [(&[&AllocStub], &[&Evaluation], &str); 10] = [
             (&[&running], &[&full], UNPLACED),
             (&[&running], &[&full, &later], ""),
             (

@@ -19,7 +19,7 @@ mod read_only;
 mod trust;
 pub mod types;
 
-pub use api::{Api, ApiConfig, ApiError, Call, SharedAddress};
+pub use api::{Api, ApiConfig, ApiError, Call, ConnectionFailure, SharedAddress};
 pub use api::{DEFAULT_NAMESPACE, LiveAgent};
 pub use calls::{SERVER_HOLD, segment};
 pub use checks::CheckResult;

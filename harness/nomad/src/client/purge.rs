@@ -7,6 +7,7 @@
 use std::time::Duration;
 
 use super::api::{Api, ApiError, Call};
+use crate::client::types::EvalStatus;
 use crate::poll::{PollOutcome, eventually};
 
 /// How often the evaluation is read. It usually ends within a few milliseconds.
@@ -36,8 +37,8 @@ impl Api {
         leader.defaults.stale = false;
         let ended = eventually(within, INTERVAL, "the evaluation", || async {
             match leader.evaluation(id).await {
-                Ok(evaluation) if evaluation.status == "pending" => {
-                    PollOutcome::NotYet(evaluation.status)
+                Ok(evaluation) if evaluation.status == EvalStatus::Pending => {
+                    PollOutcome::NotYet(evaluation.status.to_string())
                 }
                 // Only evaluations that have ended are garbage collected.
                 Err(error) if error.status() == Some(404) => PollOutcome::Done(Ok(())),

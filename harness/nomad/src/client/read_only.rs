@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use serde::de::DeserializeOwned;
 
-use super::{Api, ApiError, Call};
+use super::{Api, ApiError, Call, ConnectionFailure};
 use crate::poll;
 
 /// After this many calls in a row without a response, the others fail at once. Thousands could be waiting.
@@ -76,7 +76,7 @@ impl ReadOnlyApi {
                     path: format!("/v1/{path}"),
                     addr: self.api.addr().to_owned(),
                 },
-                reason: "the agent has stopped responding".to_owned(),
+                reason: ConnectionFailure::Other("the agent has stopped responding".to_owned()),
             });
         }
         let mut response = self.api.read(path).await;

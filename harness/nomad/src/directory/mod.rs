@@ -17,7 +17,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use tokio::time::Instant;
 
-use crate::client::types::{AllocStub, TaskState};
+use crate::client::types::{AllocStub, ClientStatus, TaskState, TaskStatus};
 use crate::client::{Api, ApiError, DEFAULT_NAMESPACE};
 use crate::companion::Companion;
 use crate::relay::Relay;
@@ -53,9 +53,6 @@ pub struct AgentDirectory {
     /// Since when [`AgentDirectory::wait_for_server`] has found no leader.
     no_leader_since: Arc<Mutex<Option<Instant>>>,
 }
-
-/// The client status that [`AgentDirectory::job_allocations`] gives to an allocation which the servers still list as running.
-const ENDED_WITH_CLIENT: &str = "ended with its client";
 
 impl AgentDirectory {
     /// Lists all agents of a target.
@@ -300,7 +297,7 @@ impl AgentDirectory {
         let mut listed = listed.await?;
         for alloc in &mut listed {
             if self.has_ended_with_client(alloc) {
-                ENDED_WITH_CLIENT.clone_into(&mut alloc.client_status);
+                alloc.client_status = ClientStatus::EndedWithClient;
             }
         }
         Ok(listed)
@@ -325,9 +322,9 @@ fn in_region(entries: &[AgentWithApi], region: Option<&str>) -> Vec<AgentWithApi
 fn is_running_since_before(alloc: &AllocStub, time: SystemTime) -> bool {
     let since_1970 = time.duration_since(UNIX_EPOCH).unwrap_or_default();
     let nanos = i64::try_from(since_1970.as_nanos()).unwrap_or(i64::MAX);
-    alloc.client_status == "running"
+    alloc.client_status == ClientStatus::Running
         && alloc.task_states.values().any(|task| {
-            task.state == "running" && start_time(task).is_some_and(|start| start < nanos)
+            task.state == TaskStatus::Running && start_time(task).is_some_and(|start| start < nanos)
         })
 }
 

@@ -36,5 +36,5 @@ async fn restart_with(
 async fn trace(target: &dyn Target, agent: &AgentName) -> Option<String> {
     // A client that trusts the cluster's authority refuses this certificate.
     let error = target.api(agent).stale().leader().await.err()?;
-    error.certificate_problem().map(str::to_owned)
+    error.certificate_problem().map(ToString::to_string)
 }

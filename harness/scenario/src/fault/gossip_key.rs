@@ -3,6 +3,7 @@
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD as BASE64;
+use rehearse_nomad::client::types::MemberStatus;
 use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_nomad::target::{Capability, ControlError, Target};
 
@@ -34,7 +35,10 @@ async fn heal(target: &dyn Target, agent: &AgentName) -> Result<(), ControlError
 
 async fn trace(target: &dyn Target, agent: &AgentName) -> Option<String> {
     let seen = target.api(agent).stale().members().await.ok()?;
-    let alive = seen.own().filter(|member| member.status == "alive").count();
+    let alive = seen
+        .own()
+        .filter(|member| member.status == MemberStatus::Alive)
+        .count();
     let region = &target.agent(agent)?.region;
     let servers = super::agents_where(target, |agent| {
         agent.role == Role::Server && agent.region == *region

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use rehearse_nomad::client::types::DrainSpec;
+use rehearse_nomad::client::types::{DrainSpec, Eligibility};
 use rehearse_nomad::client::{Api, ApiError, Query};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::{self, PollOutcome};
@@ -80,7 +80,7 @@ async fn trace_ineligibility(target: &dyn Target, agent: &AgentName) -> Option<S
         .ok()?
         .into_iter()
         .find(|node| node.name == agent.as_str())?;
-    let is_out = node.scheduling_eligibility == "ineligible";
+    let is_out = node.scheduling_eligibility == Eligibility::Ineligible;
     is_out.then(|| "node ineligible".to_owned())
 }
 

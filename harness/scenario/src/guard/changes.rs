@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
 use std::path::Path;
 
-use rehearse_nomad::client::types::{Job, Node};
+use rehearse_nomad::client::types::{DeploymentStatus, Eligibility, Job, Node};
 use rehearse_nomad::client::{Api, ApiError, Query, segment};
 use rehearse_nomad::spec::AgentName;
 use serde::{Deserialize, Serialize};
@@ -162,7 +162,7 @@ impl RegisteredJob {
             return Ok(true);
         }
         let mut deployments = api.job_deployments(id).await?;
-        deployments.retain(|deployment| deployment.status == "failed");
+        deployments.retain(|deployment| deployment.status == DeploymentStatus::Failed);
         let failed = Vec::from_iter(deployments.iter().map(|deployment| deployment.job_version));
         let versions = versions(api, id).await?;
         Ok((first_unknown..=now.version)
@@ -263,7 +263,7 @@ fn was_drain_updated(node: &Node) -> bool {
 }
 
 pub(super) fn is_eligible(node: &Node) -> bool {
-    node.scheduling_eligibility == "eligible"
+    node.scheduling_eligibility == Eligibility::Eligible
 }
 
 #[cfg(test)]

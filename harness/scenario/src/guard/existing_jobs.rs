@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rehearse_nomad::client::types::{AllocStub, Deployment, Job, NodeStub};
+use rehearse_nomad::client::types::{AllocStub, Deployment, Job, JobStatus, NodeStub};
 use rehearse_nomad::client::{Api, ApiError, Query};
 use rehearse_nomad::owner::now_secs;
 use rehearse_nomad::spec::AgentName;
 use serde::de::DeserializeOwned;
 
-use crate::job::{InNamespace, JobName};
+use crate::job::JobName;
 use crate::lists::first_few;
 
 /// A task that has been restarted this often, and whose allocation has changed within so many seconds, keeps crashing.
@@ -41,10 +41,9 @@ impl CountedJob {
 
     /// Returns the allocations that run, or are about to.
     pub fn placed(&self) -> impl Iterator<Item = &AllocStub> {
-        self.allocations.iter().filter(|alloc| {
-            !alloc.is_told_to_stop()
-                && ["pending", "running"].contains(&alloc.client_status.as_str())
-        })
+        self.allocations
+            .iter()
+            .filter(|alloc| !alloc.is_told_to_stop() && alloc.client_status.is_active())
     }
 
     /// Returns the agents that have such an allocation.
@@ -102,7 +101,7 @@ async fn list<T: DeserializeOwned>(
     api: &Api,
     path: &str,
     query: Query,
-) -> Result<Vec<InNamespace<T>>, ApiError> {
+) -> Result<Vec<T>, ApiError> {
     api.get_pages(path, &query.param("namespace", "*")).await
 }
 
@@ -112,20 +111,18 @@ impl ExistingJobs {
         let mut existing_jobs = Self::whole(api).await?;
         existing_jobs
             .jobs
-            .retain(|_, counted| counted.job.status != "dead");
+            .retain(|_, counted| counted.job.status != JobStatus::Dead);
         Ok(existing_jobs)
     }
 
     pub(super) async fn whole(api: &Api) -> Result<Self, ApiError> {
         let mut existing_jobs = Self::of_jobs(api, true).await?;
-        for InNamespace { namespace, item } in
-            list::<Deployment>(api, "deployments", Query::default()).await?
-        {
-            let id = item.job_id;
-            if let Some(job) = existing_jobs.jobs.get_mut(&JobName { namespace, id }) {
+        for deployment in list::<Deployment>(api, "deployments", Query::default()).await? {
+            let name = JobName::new(&deployment.namespace, &deployment.job_id);
+            if let Some(job) = existing_jobs.jobs.get_mut(&name) {
                 // The first deployment of a job stops no allocation.
-                job.is_being_deployed |= item.job_version > 0
-                    && !["successful", "failed", "cancelled"].contains(&item.status.as_str());
+                job.is_being_deployed |=
+                    deployment.job_version > 0 && !deployment.status.is_terminal();
             }
         }
         for node in api.nodes().await? {
@@ -143,18 +140,14 @@ impl ExistingJobs {
         // These are read first, so that an owner's change is seen no later than its effect.
         let allocations = list::<AllocStub>(api, "allocations", query).await?;
         let mut existing_jobs = Self::default();
-        for InNamespace { namespace, item } in list::<Job>(api, "jobs", Query::default()).await? {
-            let id = item.id.clone();
-            let counted = existing_jobs
-                .jobs
-                .entry(JobName { namespace, id })
-                .or_default();
-            counted.job = item;
+        for job in list::<Job>(api, "jobs", Query::default()).await? {
+            let name = JobName::new(&job.namespace, &job.id);
+            existing_jobs.jobs.entry(name).or_default().job = job;
         }
-        for InNamespace { namespace, item } in allocations {
-            let id = item.job_id.clone();
-            if let Some(job) = existing_jobs.jobs.get_mut(&JobName { namespace, id }) {
-                job.allocations.push(item);
+        for allocation in allocations {
+            let name = JobName::new(&allocation.namespace, &allocation.job_id);
+            if let Some(job) = existing_jobs.jobs.get_mut(&name) {
+                job.allocations.push(allocation);
             }
         }
         Ok(existing_jobs)

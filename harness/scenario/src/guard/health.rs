@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 
-use rehearse_nomad::client::types::ServerHealth;
+use rehearse_nomad::client::types::{NodeStatus, ServerHealth};
 use rehearse_nomad::client::{Api, ApiError, Query};
 use serde::Deserialize;
 
@@ -14,7 +14,7 @@ struct ListedNode {
     id: String,
     name: String,
     address: String,
-    status: String,
+    status: NodeStatus,
 }
 
 /// The servers and all nodes, also those that a run leaves alone.
@@ -65,12 +65,18 @@ impl ClusterHealth {
     /// addresses of those that exist, if that is known.
     pub fn old_nodes(&self, machines: Option<&BTreeSet<Ipv4Addr>>) -> BTreeSet<String> {
         let mut old = BTreeSet::new();
-        for node in self.nodes.iter().filter(|node| node.status == "down") {
+        for node in self
+            .nodes
+            .iter()
+            .filter(|node| node.status == NodeStatus::Down)
+        {
             let is_gone = machines
                 .zip(node.address.parse::<Ipv4Addr>().ok())
                 .is_some_and(|(machines, address)| !machines.contains(&address));
             let has_successor = self.nodes.iter().any(|other| {
-                other.status == "ready" && other.name == node.name && other.address == node.address
+                other.status == NodeStatus::Ready
+                    && other.name == node.name
+                    && other.address == node.address
             });
             if is_gone || has_successor {
                 old.insert(node.id.clone());
@@ -87,7 +93,7 @@ impl ClusterHealth {
             problems.push(format!("only {healthy} of {expected} servers are healthy"));
         }
         for node in &self.nodes {
-            if node.status != "ready" && !excused.contains(&node.id) {
+            if node.status != NodeStatus::Ready && !excused.contains(&node.id) {
                 problems.push(format!("the node `{}` is {}", node.name, node.status));
             }
         }
@@ -136,7 +142,7 @@ mod tests {
             id: id.to_owned(),
             name: format!("ip-{last}"),
             address: format!("10.0.0.{last}"),
-            status: status.to_owned(),
+            status: status.to_owned().into(),
         };
         let health = ClusterHealth {
             nodes: vec![

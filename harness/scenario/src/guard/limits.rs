@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_nomad::client::types::JobStatus;
 use rehearse_nomad::directory::MaybeStale;
 use rehearse_nomad::poll::{self, PollOutcome};
 use rehearse_nomad::spec::AgentName;
@@ -161,7 +162,7 @@ impl LiveRunGuard {
         let is_own = self.own_jobs();
         existing_jobs
             .jobs
-            .retain(|name, counted| counted.job.status != "dead" && !is_own(name));
+            .retain(|name, counted| counted.job.status != JobStatus::Dead && !is_own(name));
         let mut state = self.state();
         state.others.add_new(&existing_jobs);
         state.counted = existing_jobs.clone();

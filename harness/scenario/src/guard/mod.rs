@@ -19,6 +19,7 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
+use rehearse_nomad::client::types::Eligibility;
 use rehearse_nomad::directory::{AgentDirectory, MaybeStale};
 use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::poll::{self, PollOutcome};
@@ -259,7 +260,7 @@ impl LiveRunGuard {
         for node in answer!(nodes.await).into_value() {
             let state = existing_jobs::node_state(&node);
             let agent = AgentName(node.name);
-            if node.scheduling_eligibility != "eligible"
+            if node.scheduling_eligibility != Eligibility::Eligible
                 && !self.lease.changes().nodes.contains_key(&agent)
             {
                 return PollOutcome::NotYet(format!("the node of `{agent}` is {state}"));

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use rehearse_nomad::client::types::AllocStub;
+use rehearse_nomad::client::types::{AllocStub, ClientStatus, DesiredStatus, TaskStatus};
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::spec::AgentName;
 
@@ -40,7 +40,7 @@ impl Followed {
         for alloc in self.before.running() {
             let goes_on = by_id.get(&alloc.id).is_some_and(|now| {
                 let has_finished = self.before.is_batch()
-                    && now.client_status == "complete"
+                    && now.client_status == ClientStatus::Complete
                     && !now.is_told_to_stop();
                 has_finished || now.is_running() && restarts(now) <= restarts(alloc)
             });
@@ -55,7 +55,7 @@ impl Followed {
                 && alloc
                     .task_states
                     .values()
-                    .any(|task| task.state == "running")
+                    .any(|task| task.state == TaskStatus::Running)
         });
         self.instances = now.instances();
         self.fewest = self.fewest.min(self.instances);
@@ -64,7 +64,8 @@ impl Followed {
     fn is_harmed(&self, now: &CountedJob, hit: &BTreeSet<AgentName>) -> bool {
         // Nomad may have replaced such an allocation since the last look.
         let has_lost_one = now.allocations.iter().any(|alloc| {
-            (alloc.client_status == "lost" || alloc.desired_status == "evict")
+            (alloc.client_status == ClientStatus::Lost
+                || alloc.desired_status == DesiredStatus::Evict)
                 && self.stopped.contains_key(&alloc.id)
                 && !hit.contains(&AgentName(alloc.node_name.clone()))
         });
@@ -239,8 +240,8 @@ mod tests {
                 id: (*node).to_owned(),
                 name: if kind == "system" { "db[0]" } else { node }.to_owned(),
                 node_name: (*node).to_owned(),
-                desired_status: "run".to_owned(),
-                client_status: "running".to_owned(),
+                desired_status: DesiredStatus::Run,
+                client_status: ClientStatus::Running,
                 ..AllocStub::default()
             });
         }
@@ -279,7 +280,7 @@ mod tests {
         for (desired, is_harm) in [("evict", true), ("stop", false)] {
             let mut now = census("service", 1, &["a", "b"]);
             now.jobs.values_mut().next().unwrap().allocations[0].desired_status =
-                desired.to_owned();
+                desired.to_owned().into();
             let harm = Others::of(&census("service", 1, &["a"])).update(
                 &now,
                 &BTreeSet::new(),
@@ -295,8 +296,8 @@ mod tests {
         for (state, differences) in [("running", 1), ("dead", 0)] {
             let mut now = census("service", 1, &["a", "b"]);
             let lost = &mut now.jobs.values_mut().next().unwrap().allocations[0];
-            lost.desired_status = "stop".to_owned();
-            lost.task_states.entry("main".to_owned()).or_default().state = state.to_owned();
+            lost.desired_status = DesiredStatus::Stop;
+            lost.task_states.entry("main".to_owned()).or_default().state = state.to_owned().into();
             others.update(&now, &BTreeSet::new(), Duration::ZERO);
             assert_eq!(others.differences().len(), differences);
         }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use rehearse_nomad::causes::with_causes;
-use rehearse_nomad::client::types::NodeStub;
+use rehearse_nomad::client::types::{NodeStatus, NodeStub};
 use rehearse_nomad::client::{Api, ApiError};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::finding::RunFindingKind;
@@ -70,7 +70,9 @@ impl ReadableTarget {
                 Some(Ok(nodes)) => match nodes.get(agent.name.as_str()) {
                     None => NodeId::Unknown("it has no node".to_owned()),
                     // A client that was just started again responds before its node is ready.
-                    Some(node) if node.status == "down" && agent_self(&api).await.is_err() => {
+                    Some(node)
+                        if node.status == NodeStatus::Down && agent_self(&api).await.is_err() =>
+                    {
                         cluster.outline.down.push(DownNode {
                             name: node.name.clone(),
                             pool: node.node_pool.clone(),

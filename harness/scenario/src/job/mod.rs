@@ -21,7 +21,6 @@ pub use self::endpoint::ServiceEndpoint;
 pub(crate) use self::endpoint::request_of;
 pub(crate) use self::locations::GroupSetting;
 pub use self::locations::JobSettingLocations;
-pub(crate) use self::name::InNamespace;
 pub use self::name::JobName;
 pub use self::scenario_jobs::{JobTestMode, JobsAtStart, ScenarioJobs, UserRequest};
 use crate::job::adapt::json::{all_tasks, count, field_texts, list, list_mut, services, text};

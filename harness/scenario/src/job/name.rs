@@ -72,12 +72,3 @@ impl fmt::Display for JobName {
         write!(f, "`{}` (namespace `{}`)", self.id, self.namespace)
     }
 }
-
-/// An object of Nomad's API with its namespace, which the released types lack.
-#[derive(Clone, Debug, Default, PartialEq, Deserialize)]
-pub(crate) struct InNamespace<T> {
-    #[serde(rename = "Namespace", default)]
-    pub namespace: String,
-    #[serde(flatten)]
-    pub item: T,
-}

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use rehearse_nomad::client::cause;
-use rehearse_nomad::client::types::{AllocStub, Evaluation};
+use rehearse_nomad::client::types::{AllocStub, ClientStatus, Evaluation};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::PollOutcome;
 
@@ -84,7 +84,7 @@ pub(super) async fn evidence(
             .map_err(|error| error.to_string())?;
         if let Some(alloc) = all
             .iter()
-            .find(|alloc| alloc.client_status == "running" && alloc.is_told_to_stop())
+            .find(|alloc| alloc.client_status == ClientStatus::Running && alloc.is_told_to_stop())
         {
             evidence.push(ProbeEvidence {
                 about: EvidenceSubject::Job(job.to_owned()),
@@ -122,7 +122,7 @@ pub fn in_words(allocations: &[AllocStub]) -> String {
     }
     let states = allocations
         .iter()
-        .map(|alloc| (&alloc.client_status, &alloc.desired_status));
+        .map(|alloc| (alloc.client_status.as_str(), alloc.desired_status.as_str()));
     let counts = tally(states).into_iter();
     joined(counts.map(|((client, desired), count)| format!("{count} {client} (wanted: {desired})")))
 }

@@ -1,5 +1,6 @@
 //! Checks whether a job's canaries wait for a promotion.
 
+use rehearse_nomad::client::types::DeploymentStatus;
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::PollOutcome;
 
@@ -51,12 +52,14 @@ pub async fn look(agents: &AgentDirectory, job: &str, healthy: usize) -> PollOut
         healthy_in_words(count),
         deployment::in_words(&deployment)
     );
-    match deployment.status.as_str() {
-        "running" if !deployment::needs_promotion(&deployment) => {
+    match deployment.status {
+        DeploymentStatus::Running if !deployment::needs_promotion(&deployment) => {
             PollOutcome::Never(format!("{seen}; it needs no promotion"))
         }
-        "running" if count == healthy => PollOutcome::Done(seen),
-        "failed" | "cancelled" | "successful" => PollOutcome::Never(seen),
+        DeploymentStatus::Running if count == healthy => PollOutcome::Done(seen),
+        DeploymentStatus::Failed | DeploymentStatus::Cancelled | DeploymentStatus::Successful => {
+            PollOutcome::Never(seen)
+        }
         _ => PollOutcome::NotYet(seen),
     }
 }

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use rehearse_nomad::client::types::AllocStub;
+use rehearse_nomad::client::types::{AllocStub, ClientStatus};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::PollOutcome;
 
@@ -75,7 +75,9 @@ fn allocations_of_job(mut all: Vec<AllocStub>, job: &str, created_after: u64) ->
 }
 
 fn evaluate(all: &[AllocStub], wanted: usize) -> PollOutcome<String> {
-    let complete = all.iter().filter(|alloc| alloc.client_status == "complete");
+    let complete = all
+        .iter()
+        .filter(|alloc| alloc.client_status == ClientStatus::Complete);
     let (succeeded, killed): (Vec<_>, Vec<_>) = complete.partition(|alloc| has_succeeded(alloc));
     let names: BTreeSet<&str> = succeeded.iter().map(|alloc| alloc.name.as_str()).collect();
     let unfinished = killed
@@ -90,7 +92,9 @@ fn evaluate(all: &[AllocStub], wanted: usize) -> PollOutcome<String> {
         None if killed.is_empty() => {}
         None => seen.push_str(&format!("; {} of them killed and run again", killed.len())),
     }
-    let has_failed = all.iter().any(|alloc| alloc.client_status == "failed");
+    let has_failed = all
+        .iter()
+        .any(|alloc| alloc.client_status == ClientStatus::Failed);
     if has_failed || succeeded.len() > wanted {
         PollOutcome::Never(seen)
     } else if succeeded.len() == wanted

@@ -1,6 +1,6 @@
 //! Checks the state of a job's latest deployment.
 
-use rehearse_nomad::client::types::Deployment;
+use rehearse_nomad::client::types::{Deployment, DeploymentStatus};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::PollOutcome;
 
@@ -31,7 +31,7 @@ pub const WORD: Keyword<Condition> = Keyword {
 /// All instances became healthy.
 const SUCCESSFUL: &str = "successful";
 /// Not all instances became healthy. The job may have been reverted or not.
-pub(crate) const FAILED: &str = "failed";
+const FAILED: &str = "failed";
 
 /// Checks that the deployment of the job's current version ended with this status. If it ended with another
 /// one, the condition can never become true.
@@ -54,13 +54,13 @@ pub async fn look(agents: &AgentDirectory, job: &str, wanted: &str) -> PollOutco
 /// Checks that this deployment ended with the wanted status.
 pub(crate) fn judge(deployment: &Deployment, wanted: &str) -> PollOutcome<String> {
     let seen = in_words(deployment);
-    if deployment.status == wanted {
+    if deployment.status.as_str() == wanted {
         return PollOutcome::Done(seen);
     }
-    match deployment.status.as_str() {
-        SUCCESSFUL | FAILED | "cancelled" => PollOutcome::Never(seen),
-        _ => PollOutcome::NotYet(seen),
+    if deployment.status.is_terminal() {
+        return PollOutcome::Never(seen);
     }
+    PollOutcome::NotYet(seen)
 }
 
 /// Returns a description of a deployment's state and counts.
@@ -87,7 +87,7 @@ pub(super) async fn waits_for_promotion(agents: &AgentDirectory, job: &str) -> O
         .ask(|api| async move { api.latest_deployment(job).await })
         .await;
     let deployment = deployment.ok()??;
-    let waits = deployment.status == "running" && needs_promotion(&deployment);
+    let waits = deployment.status == DeploymentStatus::Running && needs_promotion(&deployment);
     waits.then(|| {
         let version = deployment.job_version;
         format!("the deployment of version {version} is waiting to be promoted")

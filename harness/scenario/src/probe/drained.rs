@@ -1,6 +1,7 @@
 //! Checks how many nodes are completely drained.
 
 use rehearse_nomad::client::Query;
+use rehearse_nomad::client::types::{ClientStatus, DesiredStatus, Eligibility};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::PollOutcome;
 use serde::Deserialize;
@@ -33,8 +34,8 @@ struct Placed {
     #[serde(rename = "NodeID")]
     node_id: String,
     job_type: String,
-    desired_status: String,
-    client_status: String,
+    desired_status: DesiredStatus,
+    client_status: ClientStatus,
     desired_transition: serde_json::Value,
 }
 
@@ -43,9 +44,9 @@ impl Placed {
     fn is_left(&self) -> bool {
         // A drain ends when it has marked them, and the scheduler stops them a moment later.
         let may_stay = self.job_type == "system"
-            && self.desired_status == "run"
+            && self.desired_status == DesiredStatus::Run
             && self.desired_transition["Migrate"] != true;
-        !may_stay && matches!(self.client_status.as_str(), "pending" | "running")
+        !may_stay && self.client_status.is_active()
     }
 }
 
@@ -79,8 +80,8 @@ pub async fn look_at(
         let left = on_node.filter(|alloc| alloc.is_left()).count();
         let state = if node.drain {
             "draining".to_owned()
-        } else if node.scheduling_eligibility != "ineligible" {
-            node.scheduling_eligibility.clone()
+        } else if node.scheduling_eligibility != Eligibility::Ineligible {
+            node.scheduling_eligibility.to_string()
         } else if left > 0 {
             format!("ineligible, but still runs {}", counted(left, "allocation"))
         } else {
@@ -101,8 +102,8 @@ mod tests {
         for is_marked in [false, true] {
             let placed = Placed {
                 job_type: "system".to_owned(),
-                desired_status: "run".to_owned(),
-                client_status: "running".to_owned(),
+                desired_status: DesiredStatus::Run,
+                client_status: ClientStatus::Running,
                 desired_transition: serde_json::json!({ "Migrate": is_marked }),
                 ..Placed::default()
             };

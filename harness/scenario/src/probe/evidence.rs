@@ -5,6 +5,7 @@ use std::time::{Duration, Instant, SystemTime};
 
 use futures::future::join_all;
 use rehearse_nomad::client::ApiError;
+use rehearse_nomad::client::types::EvalStatus;
 use rehearse_nomad::directory::{AgentDirectory, AgentWithApi};
 use rehearse_nomad::spec::AgentName;
 
@@ -72,7 +73,7 @@ pub(super) async fn of_scheduler(agents: &AgentDirectory, job: &str) -> Grounds 
     let evaluations = agents.ask(|api| async move { api.job_evaluations(job).await });
     let is_unseen = match evaluations.await {
         Ok(all) => all.iter().any(|evaluation| {
-            evaluation.status == "pending"
+            evaluation.status == EvalStatus::Pending
                 && CHANGES_OF_JOBS.contains(&evaluation.triggered_by.as_str())
         }),
         Err(error) => error.is_of_this_server(),

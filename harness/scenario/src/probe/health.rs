@@ -1,6 +1,6 @@
 //! Decides whether an allocation works: its main tasks run and its checks pass, or its batch work is complete.
 
-use rehearse_nomad::client::types::{AllocStub, TaskState};
+use rehearse_nomad::client::types::{AllocStub, ClientStatus, TaskState, TaskStatus};
 
 pub use super::settled::read_health as read;
 
@@ -46,7 +46,7 @@ pub fn judge(
     is_batch: bool,
     checks: &AllocationCheckStatus,
 ) -> AllocationHealth {
-    let is_complete = is_batch && alloc.client_status == "complete";
+    let is_complete = is_batch && alloc.client_status == ClientStatus::Complete;
     if !alloc.is_running() && !is_complete || is_complete && alloc.task_states.is_empty() {
         let (client, desired) = (&alloc.client_status, &alloc.desired_status);
         return AllocationHealth::Fails(format!("is {client}, with desired status {desired}"));
@@ -56,7 +56,7 @@ pub fn judge(
             return AllocationHealth::Fails("was killed before it had finished".to_owned());
         }
         let has_done_its_work = is_batch && has_finished(task);
-        if task.state != "running" && !has_done_its_work {
+        if task.state != TaskStatus::Running && !has_done_its_work {
             return AllocationHealth::Fails(format!(
                 "does not run its task `{name}`, which is {}",
                 task.state

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use futures::future::join_all;
-use rehearse_nomad::client::types::{Member, Members};
+use rehearse_nomad::client::types::{Member, MemberStatus, Members};
 use rehearse_nomad::directory::{AgentDirectory, AgentWithApi};
 use rehearse_nomad::poll::PollOutcome;
 
@@ -47,7 +47,9 @@ pub const WORD: Keyword<Condition> = Keyword {
 /// Checks that every server sees exactly `alive` members alive.
 pub async fn look(agents: &AgentDirectory, alive: usize) -> PollOutcome<String> {
     let result = check_each_view(agents, |members| {
-        let alive_members = members.own().filter(|member| member.status == "alive");
+        let alive_members = members
+            .own()
+            .filter(|member| member.status == MemberStatus::Alive);
         if alive_members.count() == alive {
             return Ok(format!("{} alive", counted(alive, "server")));
         }
@@ -136,7 +138,9 @@ async fn has_left_gossip(context: &StepContext<'_>, server: &AgentWithApi) -> bo
 pub(super) async fn alive(agents: &AgentDirectory) -> Result<Vec<Member>, String> {
     let members = agents.ask(|api| async move { api.members().await }).await;
     let members = members.map_err(|error| error.to_string())?;
-    let alive = members.own().filter(|member| member.status == "alive");
+    let alive = members
+        .own()
+        .filter(|member| member.status == MemberStatus::Alive);
     Ok(alive.cloned().collect())
 }
 

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use async_trait::async_trait;
+use rehearse_nomad::client::types::{Eligibility, NodeStatus};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::target::Capability;
@@ -38,7 +39,9 @@ pub(super) const WORD: Keyword<AnyProbe> = Keyword {
     build: |args| {
         AnyProbe::Node(NodeStatusProbe {
             on: AgentSelector::of(args.word("on")),
-            status: args.opt_text("status").unwrap_or("ready".to_owned()),
+            status: args
+                .opt_text("status")
+                .map_or(NodeStatus::Ready, NodeStatus::from),
             eligible: args.opt_flag("eligible"),
         })
     },
@@ -48,7 +51,7 @@ pub(super) const WORD: Keyword<AnyProbe> = Keyword {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct NodeStatusProbe {
     on: AgentSelector,
-    status: String,
+    status: NodeStatus,
     eligible: Option<bool>,
 }
 
@@ -72,7 +75,7 @@ impl Probe for NodeStatusProbe {
     ) -> PollOutcome<String> {
         let mut nodes = answer!(agents.ask(|api| async move { api.nodes().await }).await);
         // A client that has lost its data also has an old node, which is down.
-        nodes.sort_by_key(|node| node.status == "down");
+        nodes.sort_by_key(|node| node.status == NodeStatus::Down);
         let (mut is_true, mut seen) = (true, Vec::new());
         for name in self.on.names() {
             let Some(client) = context
@@ -89,7 +92,7 @@ impl Probe for NodeStatusProbe {
             is_true &= *status == self.status
                 && self
                     .eligible
-                    .is_none_or(|wanted| wanted == (eligibility == "eligible"));
+                    .is_none_or(|wanted| wanted == (*eligibility == Eligibility::Eligible));
             seen.push(format!("`{name}` is {status} and {eligibility}"));
         }
         done_if(is_true, seen.join(", "))
@@ -97,7 +100,7 @@ impl Probe for NodeStatusProbe {
 
     async fn evidence(&self, context: &StepContext<'_>, _: &AgentDirectory) -> Grounds {
         // The other states are the servers' own decisions.
-        if self.status != "ready" {
+        if self.status != NodeStatus::Ready {
             return first_hand();
         }
         let clients = self.on.names().iter();

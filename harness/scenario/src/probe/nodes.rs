@@ -1,6 +1,6 @@
 //! Checks how many nodes can get new allocations.
 
-use rehearse_nomad::client::types::NodeStub;
+use rehearse_nomad::client::types::{Eligibility, NodeStatus, NodeStub};
 use rehearse_nomad::directory::{AgentDirectory, AgentWithApi};
 use rehearse_nomad::poll::PollOutcome;
 
@@ -70,7 +70,7 @@ pub(super) async fn evidence(context: &StepContext<'_>, agents: &AgentDirectory)
 }
 
 fn is_ready(node: &NodeStub) -> bool {
-    node.status == "ready" && node.scheduling_eligibility == "eligible"
+    node.status == NodeStatus::Ready && node.scheduling_eligibility == Eligibility::Eligible
 }
 
 /// On AWS, a node is named after its machine, so only the address is the same.

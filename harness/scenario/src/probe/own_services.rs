@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use rehearse_nomad::client::ApiError;
-use rehearse_nomad::client::types::{AllocStub, Evaluation};
+use rehearse_nomad::client::types::{AllocStub, ClientStatus, EvalStatus, Evaluation, JobStatus};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::spec::AgentName;
@@ -62,7 +62,7 @@ pub(super) async fn look_at_job(
     let running: Vec<&AllocStub> = all.iter().filter(|alloc| alloc.is_running()).collect();
     let is_busy = all
         .iter()
-        .any(|alloc| alloc.client_status == "pending" && !alloc.is_told_to_stop());
+        .any(|alloc| alloc.client_status == ClientStatus::Pending && !alloc.is_told_to_stop());
     if !expected.has_deployments && running.iter().any(|alloc| alloc.job_version < version) {
         return PollOutcome::NotYet(format!("not all instances have version {version} yet"));
     }
@@ -92,7 +92,7 @@ pub(super) async fn look_at_job(
         JobKind::System => {
             let is_unseen = evaluations
                 .iter()
-                .any(|evaluation| evaluation.status == "pending");
+                .any(|evaluation| evaluation.status == EvalStatus::Pending);
             if is_unseen || is_busy || running.is_empty() {
                 return PollOutcome::NotYet(in_words(&all));
             }
@@ -100,7 +100,7 @@ pub(super) async fn look_at_job(
         JobKind::Batch | JobKind::Periodic | JobKind::Parameterized | JobKind::Dispatched => {
             let has_begun = all
                 .iter()
-                .any(|alloc| alloc.is_running() || alloc.client_status == "complete");
+                .any(|alloc| alloc.is_running() || alloc.client_status == ClientStatus::Complete);
             let is_over = !is_busy && running.is_empty();
             let has_had_time = expected.grace.is_zero()
                 || running.iter().any(|alloc| age(alloc) >= expected.grace);
@@ -179,7 +179,7 @@ pub(crate) async fn is_dead(
     }
     for id in &ids {
         let job = agents.ask(|api| async move { api.job(id).await });
-        if job.await?.status != "dead" {
+        if job.await?.status != JobStatus::Dead {
             return Ok(false);
         }
     }
@@ -194,7 +194,7 @@ fn is_blocked(evaluations: &[Evaluation], group: &str) -> bool {
     let last = failed.max_by_key(|evaluation| evaluation.modify_index);
     evaluations
         .iter()
-        .any(|evaluation| evaluation.status == "blocked")
+        .any(|evaluation| evaluation.status == EvalStatus::Blocked)
         && last.is_some_and(|last| last.failed_tg_allocs.contains_key(group))
 }
 

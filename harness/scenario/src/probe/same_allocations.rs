@@ -137,7 +137,7 @@ fn evaluate(
 /// Returns how an allocation has changed, if it has.
 fn describe_change(alloc: &AllocStub, restarts: bool) -> Option<String> {
     let name = format!("`{}` on `{}`", alloc.name, alloc.node_name);
-    let has_ended = matches!(alloc.client_status.as_str(), "complete" | "failed" | "lost");
+    let has_ended = alloc.client_status.is_terminal();
     if has_ended || alloc.is_told_to_stop() {
         let (client, wanted) = (&alloc.client_status, &alloc.desired_status);
         return Some(format!("{name} is {client} (wanted: {wanted})"));
@@ -156,7 +156,7 @@ fn describe_change(alloc: &AllocStub, restarts: bool) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use rehearse_nomad::client::types::{TaskEvent, TaskState};
+    use rehearse_nomad::client::types::{ClientStatus, DesiredStatus, TaskEvent, TaskState};
 
     use super::*;
 
@@ -168,8 +168,8 @@ mod tests {
         AllocStub {
             name: format!("web.web[{number}]"),
             node_name: "client-1".to_owned(),
-            client_status: "running".to_owned(),
-            desired_status: "run".to_owned(),
+            client_status: ClientStatus::Running,
+            desired_status: DesiredStatus::Run,
             create_index: created,
             ..AllocStub::default()
         }
@@ -208,8 +208,8 @@ mod tests {
             ("running", "stop"),
         ] {
             let ended = AllocStub {
-                client_status: client_status.to_owned(),
-                desired_status: desired_status.to_owned(),
+                client_status: client_status.to_owned().into(),
+                desired_status: desired_status.to_owned().into(),
                 ..alloc(0, 5)
             };
             let look = evaluate(&[ended, alloc(0, 9), alloc(1, 5)], 2, true);
@@ -238,8 +238,8 @@ mod tests {
         let there = [alloc(0, 5), alloc(0, 9)];
         assert!(matches!(evaluate(&there, 1, false), PollOutcome::NotYet(_)));
         let gone = AllocStub {
-            client_status: "complete".to_owned(),
-            desired_status: "stop".to_owned(),
+            client_status: ClientStatus::Complete,
+            desired_status: DesiredStatus::Stop,
             ..alloc(0, 9)
         };
         assert!(matches!(
@@ -247,7 +247,7 @@ mod tests {
             PollOutcome::Done(_)
         ));
         let unseen = AllocStub {
-            client_status: "unknown".to_owned(),
+            client_status: ClientStatus::Unknown,
             ..alloc(0, 5)
         };
         assert!(matches!(
@@ -259,7 +259,7 @@ mod tests {
     #[test]
     fn an_update_has_replaced_only_what_was_stopped_and_created_again() {
         let stopped = |number, modify_index| AllocStub {
-            desired_status: "stop".to_owned(),
+            desired_status: DesiredStatus::Stop,
             modify_index,
             ..alloc(number, 5)
         };
@@ -280,8 +280,8 @@ mod tests {
             ..alloc(0, 9)
         };
         let older = AllocStub {
-            client_status: "complete".to_owned(),
-            desired_status: "stop".to_owned(),
+            client_status: ClientStatus::Complete,
+            desired_status: DesiredStatus::Stop,
             ..alloc(0, 5)
         };
         assert!(matches!(

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
-use rehearse_nomad::client::types::{AllocStub, TaskEvent};
+use rehearse_nomad::client::types::{AllocStub, ClientStatus, TaskEvent};
 use rehearse_nomad::client::{Api, ApiError, Query, Stream, segment};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::PollOutcome;
@@ -115,7 +115,9 @@ pub(super) async fn failed(agents: &AgentDirectory, job: &str, count: usize) -> 
     if all.is_empty() {
         return Ok(PollOutcome::NotYet("it has no allocations".to_owned()));
     }
-    let failed = all.iter().filter(|alloc| alloc.client_status == "failed");
+    let failed = all
+        .iter()
+        .filter(|alloc| alloc.client_status == ClientStatus::Failed);
     let found = failed.count();
     Ok(done_if(found == count, format!("{found} failed")))
 }
@@ -269,7 +271,10 @@ pub(super) async fn evidence_of_registered(
         let all = agents.job_allocations(job).await;
         for alloc in all.map_err(|error| error.to_string())? {
             let client = EvidenceSubject::Agent(AgentName(alloc.node_name.clone()));
-            let may_run = ["pending", "running", "unknown"].contains(&alloc.client_status.as_str());
+            let may_run = matches!(
+                alloc.client_status,
+                ClientStatus::Pending | ClientStatus::Running | ClientStatus::Unknown
+            );
             if ids.contains(alloc.id.as_str())
                 && !may_run
                 && context.last_change_of(&client).is_some()

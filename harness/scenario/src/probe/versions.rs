@@ -1,5 +1,6 @@
 //! Checks how many versions of Nomad the servers run, from each server's point of view in gossip.
 
+use rehearse_nomad::client::types::MemberStatus;
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::PollOutcome;
 
@@ -29,7 +30,9 @@ pub const WORD: Keyword<Condition> = Keyword {
 /// Checks that every server sees exactly this many versions among the servers that are alive.
 pub async fn look(agents: &AgentDirectory, different: usize) -> PollOutcome<String> {
     let result = check_each_view(agents, |members| {
-        let alive = members.own().filter(|member| member.status == "alive");
+        let alive = members
+            .own()
+            .filter(|member| member.status == MemberStatus::Alive);
         let count = tally(alive.map(|member| member.tags.get("build").map_or("", String::as_str)));
         let words = count
             .iter()

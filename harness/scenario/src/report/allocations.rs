@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_nomad::client::types::ClientStatus;
 use rehearse_nomad::secrets::RunSecrets;
 use serde::{Deserialize, Serialize};
 
@@ -18,7 +19,7 @@ pub(crate) struct ReportedAllocation {
     /// The version of the job when the allocation was first seen.
     pub(crate) version: u64,
     /// The last status that its client has reported.
-    pub(crate) status: String,
+    pub(crate) status: ClientStatus,
     pub(crate) created_ms: f64,
     pub(crate) healthy_ms: Option<f64>,
     /// Whether Nomad has called it unhealthy, or one of its ports did not answer after a failed run.
@@ -245,9 +246,9 @@ impl ReportedAllocation {
     /// Returns when it stopped running, if it did.
     pub(crate) fn ended_ms(&self) -> Option<f64> {
         let ends = self.last_lives().filter_map(|life| Some(life.end?.at_ms));
-        match self.status.as_str() {
-            "pending" | "running" => None,
-            "lost" | "unknown" => self.stop_ms,
+        match self.status {
+            ClientStatus::Pending | ClientStatus::Running => None,
+            ClientStatus::Lost | ClientStatus::Unknown => self.stop_ms,
             _ => ends.reduce(f64::max).or(self.stop_ms),
         }
     }

@@ -188,7 +188,7 @@ async fn wait_for_tasks_to_end(
         };
         let running = left
             .iter()
-            .filter(|alloc| ["pending", "running"].contains(&alloc.client_status.as_str()))
+            .filter(|alloc| alloc.client_status.is_active())
             .count();
         if running == 0 {
             PollOutcome::Done(())

@@ -7,7 +7,9 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures::future::{join_all, join3};
-use rehearse_nomad::client::types::{Deployment, NodeStub};
+use rehearse_nomad::client::types::{
+    Deployment, DeploymentStatus, Eligibility, NodeStatus, NodeStub,
+};
 use rehearse_nomad::client::{Api, Query};
 use rehearse_nomad::directory::{AgentDirectory, AgentWithApi, MaybeStale};
 use rehearse_nomad::poll;
@@ -17,7 +19,7 @@ use rehearse_nomad::timeline::{
 };
 use tokio::task::JoinSet;
 
-use crate::job::{InNamespace, JobName};
+use crate::job::JobName;
 use crate::mutex::lock;
 
 /// How often each server is asked for the leader. For most runs, this is more exact than the report can show.
@@ -109,30 +111,25 @@ impl Sampler {
     }
 
     async fn record_deployments(&self, agents: &AgentDirectory) {
-        let mut known: BTreeMap<String, String> = BTreeMap::new();
+        let mut known: BTreeMap<String, DeploymentStatus> = BTreeMap::new();
         let mut is_first = true;
         loop {
             let read = |api: Api| async move {
                 let query = Query::default();
-                api.get_pages::<InNamespace<Deployment>>("deployments", &query)
-                    .await
+                api.get_pages::<Deployment>("deployments", &query).await
             };
             // No deployment changes without a leader, and a follower may be behind.
             if let Ok(MaybeStale::Consistent(mut all)) =
                 agents.read_or_stale(ANSWER_WITHIN, read).await
             {
-                all.sort_by_key(|listed| listed.item.create_index);
-                for InNamespace {
-                    namespace,
-                    item: deployment,
-                } in all
-                {
+                all.sort_by_key(|listed| listed.create_index);
+                for deployment in all {
                     let before = known.insert(deployment.id.clone(), deployment.status.clone());
                     // What happened before the run is not an event of the run.
                     if !is_first && before.as_ref() != Some(&deployment.status) {
                         let words = format!(
                             "`{}` version {}: {}",
-                            JobName::new(&namespace, &deployment.job_id).label(),
+                            JobName::new(&deployment.namespace, &deployment.job_id).label(),
                             deployment.job_version,
                             deployment.status
                         );
@@ -153,9 +150,9 @@ impl Sampler {
 }
 
 fn node_standing(node: &NodeStub) -> ReportedAgentState {
-    if node.status != "ready" {
+    if node.status != NodeStatus::Ready {
         ReportedAgentState::Down
-    } else if node.scheduling_eligibility == "eligible" {
+    } else if node.scheduling_eligibility == Eligibility::Eligible {
         ReportedAgentState::Ready
     } else {
         ReportedAgentState::Ineligible

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use rehearse_nomad::client::types::{ClientStatus, DeploymentStatus};
 use rehearse_nomad::client::{Api, ApiError, Query, segment};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::{self, PollError, PollOutcome};
@@ -68,7 +69,7 @@ async fn look_for_allocation(api: &Api, id: &str) -> Result<PollOutcome<()>, Api
     let allocations = api.job_allocations(id).await?;
     if allocations
         .iter()
-        .any(|alloc| alloc.client_status == "running")
+        .any(|alloc| alloc.client_status == ClientStatus::Running)
     {
         return Ok(PollOutcome::Done(()));
     }
@@ -87,9 +88,11 @@ async fn follow_rollout(api: &Api, id: &str, version: u64) -> Result<PollOutcome
     let deployment = api.latest_deployment(id).await?;
     if let Some(deployment) = deployment.filter(|deployment| deployment.job_version == version) {
         let seen = format!("its deployment is {}", deployment.status);
-        match deployment.status.as_str() {
-            "successful" => return Ok(PollOutcome::Done(())),
-            "failed" | "cancelled" => return Ok(PollOutcome::Never(seen)),
+        match deployment.status {
+            DeploymentStatus::Successful => return Ok(PollOutcome::Done(())),
+            DeploymentStatus::Failed | DeploymentStatus::Cancelled => {
+                return Ok(PollOutcome::Never(seen));
+            }
             _ => {}
         }
         if needs_promotion(&deployment) && !lacks_healthy_canaries(&deployment) {
@@ -97,7 +100,7 @@ async fn follow_rollout(api: &Api, id: &str, version: u64) -> Result<PollOutcome
         }
         return Ok(PollOutcome::NotYet(seen));
     }
-    allocations.retain(|alloc| ["pending", "running"].contains(&alloc.client_status.as_str()));
+    allocations.retain(|alloc| alloc.client_status.is_active());
     if !allocations.is_empty()
         && allocations
             .iter()

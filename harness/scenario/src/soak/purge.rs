@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use rehearse_nomad::advisories::CRASH_ON_PURGE;
+use rehearse_nomad::client::types::EvalStatus;
 use rehearse_nomad::poll::{self, PollOutcome};
 
 use crate::job::JobName;
@@ -29,7 +30,9 @@ pub(crate) async fn wait_for_evaluations(context: &StepContext<'_>, job: &JobNam
             .ask(|api| async move { api.job_evaluations(&job.id).await })
             .await
         {
-            Ok(all) if all.iter().all(|eval| eval.status != "pending") => PollOutcome::Done(()),
+            Ok(all) if all.iter().all(|eval| eval.status != EvalStatus::Pending) => {
+                PollOutcome::Done(())
+            }
             _ => PollOutcome::NotYet("one may be pending".to_owned()),
         }
     };

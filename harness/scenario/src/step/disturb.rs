@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use futures::future::try_join_all;
 use rehearse_nomad::client::Api;
-use rehearse_nomad::client::types::AllocStub;
+use rehearse_nomad::client::types::{AllocStub, TaskStatus};
 use rehearse_nomad::poll::PollOutcome;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -47,7 +47,7 @@ impl Disturbance {
         let mut tasks = Vec::new();
         for alloc in before.iter().filter(|alloc| alloc.is_running()) {
             for (name, task) in &alloc.task_states {
-                if task.state == "running" && self.hits(&alloc.task_group, name) {
+                if task.state == TaskStatus::Running && self.hits(&alloc.task_group, name) {
                     tasks.push((alloc, name.as_str()));
                 }
             }
@@ -106,7 +106,7 @@ impl Disturbance {
             let is_restarting = last.is_some_and(|event| {
                 ["Restart Signaled", "Terminated"].contains(&event.event_type.as_str())
             });
-            if is_restarting || now.state == "pending" {
+            if is_restarting || now.state == TaskStatus::Pending {
                 return PollOutcome::NotYet(format!("{title} does not run yet"));
             }
         }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use rehearse_nomad::client::types::AllocStub;
+use rehearse_nomad::client::types::{AllocStub, TaskStatus};
 use rehearse_nomad::client::{Api, Stream};
 use rehearse_nomad::spec::AgentName;
 
@@ -121,7 +121,9 @@ impl StepContext<'_> {
         for alloc in &allocations {
             for (task, state) in &alloc.task_states {
                 let mut events = state.events.iter();
-                if state.state == "pending" && events.all(|event| event.event_type != "Started") {
+                if state.state == TaskStatus::Pending
+                    && events.all(|event| event.event_type != "Started")
+                {
                     continue;
                 }
                 for stream in [Stream::Stdout, Stream::Stderr] {

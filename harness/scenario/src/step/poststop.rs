@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use rehearse_nomad::client::types::AllocStub;
+use rehearse_nomad::client::types::{AllocStub, TaskStatus};
 use rehearse_nomad::poll::PollOutcome;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -68,7 +68,7 @@ impl PoststopCheck {
             };
             for (name, task) in &now.task_states {
                 let has_waited = before.task_states.get(name);
-                let has_waited = has_waited.is_none_or(|task| task.state == "pending");
+                let has_waited = has_waited.is_none_or(|task| task.state == TaskStatus::Pending);
                 let mut events = task.events.iter();
                 let has_crashed = events.any(|event| {
                     let code = event.details.get("exit_code");
@@ -81,7 +81,11 @@ impl PoststopCheck {
                     ));
                 }
             }
-            if now.task_states.values().any(|task| task.state != "dead") {
+            if now
+                .task_states
+                .values()
+                .any(|task| task.state != TaskStatus::Dead)
+            {
                 return PollOutcome::NotYet(format!("`{}` has not ended", now.name));
             }
         }

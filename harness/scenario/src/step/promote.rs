@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use rehearse_nomad::client::types::Deployment;
+use rehearse_nomad::client::types::{Deployment, DeploymentStatus};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::PollOutcome;
 
@@ -79,7 +79,7 @@ pub(super) async fn when_healthy(
 
 /// Is done when all canaries are healthy, and then says whether there are any to promote.
 fn look_at_canaries(deployment: Deployment) -> PollOutcome<bool> {
-    if deployment.status == "failed" {
+    if deployment.status == DeploymentStatus::Failed {
         return PollOutcome::Never(in_words(&deployment));
     }
     if lacks_healthy_canaries(&deployment) {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use rehearse_nomad::client::types::{AllocStub, TaskState};
+use rehearse_nomad::client::types::{AllocStub, TaskState, TaskStatus};
 use rehearse_nomad::poll::PollOutcome;
 
 use super::options::{OPTIONAL, with_options};
@@ -108,7 +108,7 @@ fn has_ended_since(now: &AllocStub, before: &AllocStub) -> bool {
         let end = last_event(task, "Terminated");
         let earlier = before.task_states.get(name);
         end > earlier.and_then(|task| last_event(task, "Terminated"))
-            && (task.state != "running" || last_event(task, "Started") > end)
+            && (task.state != TaskStatus::Running || last_event(task, "Started") > end)
     })
 }
 

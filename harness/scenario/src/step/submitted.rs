@@ -3,6 +3,7 @@
 //! With `auto_revert`, a failed deployment is followed at once by a successful one of the old job. That one counts only
 //! after the scenario has expected the failure, or has changed the job again.
 
+use rehearse_nomad::client::types::DeploymentStatus;
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::PollOutcome;
 use serde_json::Value;
@@ -108,7 +109,7 @@ pub(super) async fn look(
         .iter()
         .min_by_key(|deployment| deployment.create_index)
     {
-        Some(first) if first.status == deployment::FAILED => deployment::judge(first, wanted),
+        Some(first) if first.status == DeploymentStatus::Failed => deployment::judge(first, wanted),
         _ => latest,
     }
 }

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use futures::future::join_all;
 use rehearse_nomad::client::Api;
-use rehearse_nomad::client::types::AllocStub;
+use rehearse_nomad::client::types::{AllocStub, ClientStatus};
 use rehearse_nomad::directory::MaybeStale;
 use rehearse_nomad::poll;
 use tokio::sync::Notify;
@@ -285,7 +285,7 @@ impl<'l> Instances<'l> {
         let (known, unrelated) = (lock(&self.known), lock(&self.unrelated));
         let listed = lock(&self.listed);
         let new = listed.iter().filter(|alloc| {
-            alloc.client_status == "running"
+            alloc.client_status == ClientStatus::Running
                 && !known.contains_key(&alloc.id)
                 && !unrelated.contains(&alloc.id)
         });
@@ -350,7 +350,10 @@ impl<'l> Instances<'l> {
         if alloc.is_told_to_stop() && instance.stopping_since.is_none() {
             instance.stopping_since = last_refresh.or_else(|| Some(Instant::now()));
             // A stop that only follows a crash must not excuse the requests that the crash has cost.
-            let has_crashed = matches!(alloc.client_status.as_str(), "failed" | "lost");
+            let has_crashed = matches!(
+                alloc.client_status,
+                ClientStatus::Failed | ClientStatus::Lost
+            );
             instance.earliest_stop = last_from_leader
                 .filter(|_| !has_crashed)
                 .or(instance.stopping_since);

@@ -307,7 +307,9 @@ fn group_limits(job: &Job) -> Vec<(String, GroupLimits)> {
 
 #[cfg(test)]
 mod tests {
-    use rehearse_nomad::client::types::{AllocDeploymentStatus, TaskGroup, UpdateStrategy};
+    use rehearse_nomad::client::types::{
+        AllocDeploymentStatus, ClientStatus, TaskGroup, UpdateStrategy,
+    };
 
     use super::*;
 
@@ -332,8 +334,8 @@ mod tests {
         AllocStub {
             task_group: "web".into(),
             job_version: version,
-            client_status: "running".into(),
-            desired_status: desired.into(),
+            client_status: ClientStatus::Running,
+            desired_status: desired.to_owned().into(),
             deployment_status: healthy.then(|| AllocDeploymentStatus {
                 healthy: Some(true),
                 ..AllocDeploymentStatus::default()

@@ -1,6 +1,6 @@
 //! Tests of the plan's decisions, on three servers and three clients.
 
-use rehearse_nomad::client::types::AllocStub;
+use rehearse_nomad::client::types::{AllocStub, ClientStatus, DesiredStatus};
 
 use super::*;
 use crate::live_runs::protected;
@@ -21,8 +21,8 @@ fn census(jobs: &[Placed<'_>]) -> ExistingJobs {
         for number in clients {
             counted.allocations.push(AllocStub {
                 node_name: format!("client-{number}"),
-                desired_status: "run".to_owned(),
-                client_status: "running".to_owned(),
+                desired_status: DesiredStatus::Run,
+                client_status: ClientStatus::Running,
                 ..AllocStub::default()
             });
         }

@@ -1,5 +1,4 @@
 //! A run beside other people, who go on working.
-
 use serde_json::{Value, json};
 
 use super::machines::Machines;

@@ -1,5 +1,6 @@
 //! Waits until Consul and Vault work, and starts and ends them with their machines.
 
+use rehearse_nomad::client::types::NodeStatus;
 use rehearse_nomad::companion::Product;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::Target as _;
@@ -79,7 +80,10 @@ impl LocalCluster {
     async fn check_found(&self) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
         let api = self.first_api();
         let nodes = api.nodes().await?;
-        for stub in nodes.into_iter().filter(|stub| stub.status == "ready") {
+        for stub in nodes
+            .into_iter()
+            .filter(|stub| stub.status == NodeStatus::Ready)
+        {
             let attributes = api.node(&stub.id).await?.attributes;
             for member in &self.members {
                 let product = member.product;

@@ -3,6 +3,7 @@
 
 use rehearse_nomad::agent_config::CLIENT_CONSUL_TOKEN;
 use rehearse_nomad::client::Api;
+use rehearse_nomad::client::types::ClientStatus;
 use rehearse_nomad::companion::{Companion, Product};
 use rehearse_nomad::poll::{PollOutcome, eventually};
 use serde_json::{Value, json};
@@ -178,9 +179,14 @@ async fn outcome(api: &Api) -> PollOutcome<Result<(), String>> {
     let events: Vec<String> = events
         .map(|event| Vec::from_iter(event.display_message.split_whitespace()).join(" "))
         .collect();
-    match allocation.client_status.as_str() {
-        "complete" => PollOutcome::Done(Ok(())),
-        "failed" => PollOutcome::Done(Err(events.join("; "))),
-        status => PollOutcome::NotYet(events.last().map_or(status, String::as_str).to_owned()),
+    match &allocation.client_status {
+        ClientStatus::Complete => PollOutcome::Done(Ok(())),
+        ClientStatus::Failed => PollOutcome::Done(Err(events.join("; "))),
+        status => PollOutcome::NotYet(
+            events
+                .last()
+                .map_or(status.as_str(), String::as_str)
+                .to_owned(),
+        ),
     }
 }

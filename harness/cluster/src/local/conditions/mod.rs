@@ -8,6 +8,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use futures::future::{BoxFuture, join_all, try_join, try_join_all};
+use rehearse_nomad::client::types::{Eligibility, NodeStatus};
 use rehearse_nomad::client::{Api, Query, Token};
 use rehearse_nomad::poll::PollError;
 use rehearse_nomad::spec::{AgentName, Role};
@@ -422,7 +423,7 @@ async fn check_nodes(
             .value
             .iter()
             .find(|node| node.name == client.name.as_str());
-        let is_enough = are_as_written && node.is_some_and(|node| node.status == "ready");
+        let is_enough = are_as_written && node.is_some_and(|node| node.status == NodeStatus::Ready);
         if !is_enough && let Some(seen) = unready_node(node) {
             return Err(Unmet::by(client, &seen));
         }
@@ -444,10 +445,10 @@ fn unready_node(node: Option<&rehearse_nomad::client::types::NodeStub>) -> Optio
     let Some(node) = node else {
         return Some("is not registered".to_owned());
     };
-    if node.status != "ready" {
+    if node.status != NodeStatus::Ready {
         return Some(format!("is {}", node.status));
     }
-    if node.scheduling_eligibility != "eligible" {
+    if node.scheduling_eligibility != Eligibility::Eligible {
         return Some(format!("is {}", node.scheduling_eligibility));
     }
     match node.drivers.get("raw_exec") {

@@ -16,8 +16,8 @@ fn node(status: &str, eligibility: &str, healthy: bool) -> NodeStub {
     };
     NodeStub {
         name: "client-1".to_owned(),
-        status: status.to_owned(),
-        scheduling_eligibility: eligibility.to_owned(),
+        status: status.to_owned().into(),
+        scheduling_eligibility: eligibility.to_owned().into(),
         drivers: BTreeMap::from([("raw_exec".to_owned(), driver)]),
         ..NodeStub::default()
     }

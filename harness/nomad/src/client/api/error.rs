@@ -23,8 +23,24 @@ impl fmt::Display for Call {
     }
 }
 
+/// Why a connection could not be made, or has ended.
+#[derive(Clone, Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum ConnectionFailure {
+    /// The agent ended the TLS handshake with this alert.
+    #[error("the agent rejected the TLS connection: {0}")]
+    RejectedByAgent(String),
+    /// This client did not accept the agent's certificate, for this reason.
+    #[error("invalid peer certificate: {0}")]
+    InvalidCertificate(String),
+    /// Any other cause, such as a closed port.
+    #[error("{0}")]
+    Other(String),
+}
+
 /// Why a call failed, or why a client could not be created.
 #[derive(thiserror::Error)]
+#[non_exhaustive]
 pub enum ApiError {
     /// None of the agents is a server.
     #[error("there is no server to ask")]
@@ -54,7 +70,7 @@ pub enum ApiError {
         /// The call.
         call: Call,
         /// The innermost cause.
-        reason: String,
+        reason: ConnectionFailure,
     },
     /// The connection ended before the reply was complete. The agent may or may not have executed the
     /// call.
@@ -63,7 +79,7 @@ pub enum ApiError {
         /// The call.
         call: Call,
         /// The innermost cause.
-        reason: String,
+        reason: ConnectionFailure,
     },
     /// No reply in time. The agent may or may not have executed the call.
     #[error("{call}: no reply within {after:?}")]
@@ -127,25 +143,21 @@ const TEMPORARY_ERRORS: [&str; 19] = [
     "no space left on device",
 ];
 
-/// How the reason begins if the agent ended the TLS handshake with an alert. This is not a variant of [`ApiError`],
-/// because a new variant would break programs that match all of them.
-const REFUSED_BY_AGENT: &str = "the agent rejected the TLS connection";
-
-/// How the reason begins if this client did not accept the agent's certificate.
-const UNTRUSTED_AGENT: &str = "invalid peer certificate";
-
 impl ApiError {
     /// Returns whether the agent refused the connection with a TLS alert, e.g. because of the client's certificate. A
     /// closed port or an interrupted connection is not a refusal.
     pub fn is_tls_refusal(&self) -> bool {
         matches!(self, Self::Unreachable { reason, .. } | Self::Broken { reason, .. }
-            if reason.starts_with(REFUSED_BY_AGENT))
+            if matches!(reason, ConnectionFailure::RejectedByAgent(_)))
     }
 
     /// Returns why this client did not accept the agent's certificate, if that is the error.
-    pub fn certificate_problem(&self) -> Option<&str> {
+    pub fn certificate_problem(&self) -> Option<&ConnectionFailure> {
         match self {
-            Self::Unreachable { reason, .. } if reason.starts_with(UNTRUSTED_AGENT) => Some(reason),
+            Self::Unreachable {
+                reason: reason @ ConnectionFailure::InvalidCertificate(_),
+                ..
+            } => Some(reason),
             _ => None,
         }
     }
@@ -235,9 +247,13 @@ pub(super) fn sort_failure(call: &Call, after: Duration, error: &reqwest::Error)
     let call = call.clone();
     let cause = innermost(error);
     let reason = match cause.downcast_ref() {
-        Some(rustls::Error::AlertReceived(alert)) => format!("{REFUSED_BY_AGENT}: {alert:?}"),
-        Some(rustls::Error::InvalidCertificate(problem)) => format!("{UNTRUSTED_AGENT}: {problem}"),
-        _ => cause.to_string(),
+        Some(rustls::Error::AlertReceived(alert)) => {
+            ConnectionFailure::RejectedByAgent(format!("{alert:?}"))
+        }
+        Some(rustls::Error::InvalidCertificate(problem)) => {
+            ConnectionFailure::InvalidCertificate(problem.to_string())
+        }
+        _ => ConnectionFailure::Other(cause.to_string()),
     };
     if error.is_connect() {
         ApiError::Unreachable { call, reason }

@@ -30,7 +30,7 @@ use super::types::Token;
 use crate::relay::Relay;
 
 pub use self::connection::SharedAddress;
-pub use self::error::{ApiError, Call};
+pub use self::error::{ApiError, Call, ConnectionFailure};
 pub use self::live_agent::LiveAgent;
 
 /// The namespace of a call or a job that names none.

@@ -394,7 +394,7 @@ async fn a_failed_handshake_shows_which_side_refused_the_other() {
 
     let by_agent = handshake_error(&own, &own, &foreign).await;
     assert!(by_agent.is_tls_refusal(), "{by_agent}");
-    assert_eq!(by_agent.certificate_problem(), None);
+    assert!(by_agent.certificate_problem().is_none(), "{by_agent}");
 
     let by_client = handshake_error(&own, &foreign, &own).await;
     assert!(!by_client.is_tls_refusal(), "{by_client}");

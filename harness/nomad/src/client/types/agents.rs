@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use super::status::MemberStatus;
+
 /// `GET agent/members`: servers only.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
 #[serde(rename_all = "PascalCase", default)]
@@ -34,8 +36,7 @@ pub struct Member {
     pub addr: String,
     pub port: u16,
     pub tags: BTreeMap<String, String>,
-    /// `none`, `alive`, `leaving`, `left` or `failed`.
-    pub status: String,
+    pub status: MemberStatus,
 }
 
 /// `GET agent/self`.
@@ -126,7 +127,7 @@ pub struct ServerHealth {
     pub id: String,
     pub name: String,
     pub address: String,
-    pub serf_status: String,
+    pub serf_status: MemberStatus,
     pub version: String,
     pub leader: bool,
     /// A duration in Go's format, e.g. `12.3ms`.

@@ -5,6 +5,8 @@ use std::net::Ipv4Addr;
 
 use serde::{Deserialize, Serialize};
 
+use super::status::{ClientStatus, DesiredStatus, TaskStatus};
+
 /// An allocation in a list.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
 #[serde(rename_all = "PascalCase", default)]
@@ -18,15 +20,14 @@ pub struct AllocStub {
     #[serde(rename = "NodeID")]
     pub node_id: String,
     pub node_name: String,
+    pub namespace: String,
     #[serde(rename = "JobID")]
     pub job_id: String,
     pub job_version: u64,
     pub task_group: String,
-    /// `run`, `stop` or `evict`.
-    pub desired_status: String,
+    pub desired_status: DesiredStatus,
     pub desired_description: String,
-    /// `pending`, `running`, `complete`, `failed`, `lost` or `unknown`.
-    pub client_status: String,
+    pub client_status: ClientStatus,
     pub client_description: String,
     pub task_states: BTreeMap<String, TaskState>,
     pub deployment_status: Option<AllocDeploymentStatus>,
@@ -39,12 +40,12 @@ pub struct AllocStub {
 impl AllocStub {
     /// Returns whether it is running and should be.
     pub fn is_running(&self) -> bool {
-        self.client_status == "running" && self.desired_status == "run"
+        self.client_status == ClientStatus::Running && self.desired_status == DesiredStatus::Run
     }
 
     /// Returns whether it should stop.
     pub fn is_told_to_stop(&self) -> bool {
-        self.desired_status != "run"
+        self.desired_status != DesiredStatus::Run
     }
 
     /// Returns whether its deployment considers it healthy.
@@ -71,8 +72,7 @@ pub struct AllocDeploymentStatus {
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct TaskState {
-    /// `pending`, `running` or `dead`.
-    pub state: String,
+    pub state: TaskStatus,
     pub failed: bool,
     pub restarts: u64,
     pub events: Vec<TaskEvent>,
@@ -98,12 +98,13 @@ pub struct Allocation {
     #[serde(rename = "NodeID")]
     pub node_id: String,
     pub node_name: String,
+    pub namespace: String,
     #[serde(rename = "JobID")]
     pub job_id: String,
     pub task_group: String,
-    pub desired_status: String,
+    pub desired_status: DesiredStatus,
     pub desired_description: String,
-    pub client_status: String,
+    pub client_status: ClientStatus,
     pub client_description: String,
     pub task_states: BTreeMap<String, TaskState>,
     pub deployment_status: Option<AllocDeploymentStatus>,

@@ -1,21 +1,24 @@
 //! Deployments and evaluations.
 
 use std::collections::BTreeMap;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use serde::{Deserialize, Serialize};
+
+use super::status::{DeploymentStatus, EvalStatus};
 
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct Deployment {
     #[serde(rename = "ID")]
     pub id: String,
+    pub namespace: String,
     #[serde(rename = "JobID")]
     pub job_id: String,
     pub job_version: u64,
     pub job_modify_index: u64,
     pub task_groups: BTreeMap<String, DeploymentState>,
-    /// `running`, `paused`, `successful`, `failed`, `cancelled`, ...
-    pub status: String,
+    pub status: DeploymentStatus,
     pub status_description: String,
     pub create_index: u64,
     pub modify_index: u64,
@@ -57,8 +60,7 @@ pub struct Evaluation {
     pub job_id: String,
     #[serde(rename = "DeploymentID")]
     pub deployment_id: String,
-    /// `blocked`, `pending`, `complete`, `failed` or `canceled`.
-    pub status: String,
+    pub status: EvalStatus,
     pub status_description: String,
     pub blocked_eval: String,
     #[serde(rename = "FailedTGAllocs")]
@@ -66,4 +68,30 @@ pub struct Evaluation {
     pub queued_allocations: BTreeMap<String, i64>,
     pub create_index: u64,
     pub modify_index: u64,
+    // A report stores evaluations without the fields below.
+    #[serde(skip_serializing)]
+    pub namespace: String,
+    #[serde(skip_serializing)]
+    pub create_time: u64,
+    #[serde(skip_serializing)]
+    pub wait: u64,
+    #[serde(skip_serializing)]
+    pub wait_until: String,
+}
+
+impl Evaluation {
+    pub fn created(&self) -> SystemTime {
+        UNIX_EPOCH + Duration::from_nanos(self.create_time)
+    }
+
+    /// Returns whether it waits for a retry, a reschedule delay, or for the end of `disconnect.lost_after`.
+    pub fn is_delayed(&self) -> bool {
+        self.wait > 0 || self.has_timer()
+    }
+
+    /// Returns whether the scheduler has created it for a later time.
+    pub(crate) fn has_timer(&self) -> bool {
+        // Go writes the year 1 for a time that is not set.
+        !self.wait_until.is_empty() && !self.wait_until.starts_with("0001-")
+    }
 }

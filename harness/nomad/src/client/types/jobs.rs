@@ -4,18 +4,20 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use super::status::JobStatus;
+
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct Job {
     #[serde(rename = "ID")]
     pub id: String,
     pub name: String,
+    pub namespace: String,
     #[serde(rename = "Type")]
     pub job_type: String,
     pub priority: i64,
     pub datacenters: Vec<String>,
-    /// `pending`, `running` or `dead`.
-    pub status: String,
+    pub status: JobStatus,
     pub stop: bool,
     pub stable: bool,
     pub version: u64,

@@ -9,6 +9,7 @@ mod allocations;
 mod deployments;
 mod jobs;
 mod nodes;
+mod status;
 
 pub use self::access::{AclToken, Token};
 pub use self::agents::{
@@ -25,3 +26,7 @@ pub use self::jobs::{
     UpdateStrategy,
 };
 pub use self::nodes::{DrainSpec, DriverInfo, Node, NodeEvent, NodeStub, NodeUpdate};
+pub use self::status::{
+    ClientStatus, DeploymentStatus, DesiredStatus, Eligibility, EvalStatus, JobStatus,
+    MemberStatus, NodeStatus, TaskStatus,
+};

@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use super::status::{Eligibility, NodeStatus};
+
 /// A node in a list.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
 #[serde(rename_all = "PascalCase", default)]
@@ -17,10 +19,8 @@ pub struct NodeStub {
     pub node_pool: String,
     pub version: String,
     pub drain: bool,
-    /// `eligible` or `ineligible`.
-    pub scheduling_eligibility: String,
-    /// `initializing`, `ready`, `down` or `disconnected`.
-    pub status: String,
+    pub scheduling_eligibility: Eligibility,
+    pub status: NodeStatus,
     pub status_description: String,
     pub drivers: BTreeMap<String, DriverInfo>,
     pub create_index: u64,
@@ -56,8 +56,8 @@ pub struct Node {
     pub drain: bool,
     pub drain_strategy: Option<serde_json::Value>,
     pub last_drain: Option<serde_json::Value>,
-    pub scheduling_eligibility: String,
-    pub status: String,
+    pub scheduling_eligibility: Eligibility,
+    pub status: NodeStatus,
     pub status_description: String,
     /// Seconds since 1970.
     pub status_updated_at: i64,

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use rehearse_jobspec::types::{Constraint, Node};
-use rehearse_nomad::client::types::Node as ApiNode;
+use rehearse_nomad::client::types::{Node as ApiNode, NodeStatus};
 use rehearse_nomad::client::{Api, ApiError};
 use rehearse_nomad::spec::ClusterSpec;
 use rehearse_nomad::twin::OriginalCluster;
@@ -87,7 +87,7 @@ impl ClusterFeatures {
     pub async fn look(api: &Api) -> Result<Self, ApiError> {
         let (mut nodes, mut volumes) = (Vec::new(), BTreeMap::<_, BTreeSet<_>>::new());
         for stub in api.nodes().await? {
-            if stub.status != "ready" {
+            if stub.status != NodeStatus::Ready {
                 continue;
             }
             let whole = get(api, &format!("node/{}", stub.id)).await?;

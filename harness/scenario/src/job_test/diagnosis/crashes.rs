@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use rehearse_nomad::client::types::{ClientStatus, DeploymentStatus};
 use rehearse_nomad::finding::RunFinding;
 
 use super::instance::Instance;
@@ -115,7 +116,7 @@ fn weigh_crash(instance: &Instance<'_>, task: &str, end: &ReportedTaskEvent) -> 
     let fails = if !group.job.is_service() {
         group
             .iter()
-            .all(|other| other.status != "complete" || other.name != alloc.name)
+            .all(|other| other.status != ClientStatus::Complete || other.name != alloc.name)
     } else if is_poststop(group.version(alloc).task(group.name, task)) {
         // The new version may be the one that mends it.
         (!group.job.has_next() || group.is_updated(alloc))
@@ -342,7 +343,7 @@ pub(super) fn failed_deployments(seen: &RunObservations) -> Vec<Diagnosis> {
         };
         let Some(failed) = seen.deployments.iter().find(|deployment| {
             deployment.job_id == *id
-                && deployment.status == "failed"
+                && deployment.status == DeploymentStatus::Failed
                 && deployment.job_version > first_version
         }) else {
             continue;

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use rehearse_nomad::client::types::ClientStatus;
 use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::poll;
 use rehearse_nomad::timeline::{TimelineEventKind, millis};
@@ -200,7 +201,7 @@ impl FailureWatcher {
             // An instance that has failed may have a successor that has done its work.
             let has_failed = all.any(|alloc| {
                 alloc.job == job.id
-                    && alloc.status == "failed"
+                    && alloc.status == ClientStatus::Failed
                     && !self.seen.allocations.iter().any(|next| next.follows(alloc))
             });
             if has_failed {
@@ -234,7 +235,7 @@ impl FailureWatcher {
         for group in groups.iter().filter(|group| group.job.is_service()) {
             for alloc in group
                 .unready(now)
-                .filter(|alloc| !alloc.has_crashed() && alloc.status != "failed")
+                .filter(|alloc| !alloc.has_crashed() && alloc.status != ClientStatus::Failed)
             {
                 let (written, age) = (group.written(alloc), now - alloc.created_ms);
                 let min_healthy =
@@ -327,7 +328,7 @@ impl FailureWatcher {
                 let mut attempts = group.allocations.iter().filter(|other| {
                     other.id == alloc.id
                         || other.name == alloc.name
-                            && other.status == "failed"
+                            && other.status == ClientStatus::Failed
                             && !group.runs_main_tasks(alloc)
                 });
                 // After the deployment of a system job has failed, Nomad still goes on to its next client.
@@ -427,7 +428,7 @@ fn is_stuck(
     (settled_ms, now): (f64, f64),
     patience_ms: f64,
 ) -> bool {
-    if alloc.status == "failed" {
+    if alloc.status == ClientStatus::Failed {
         let starts = alloc.last_lives().map(|life| life.start.at_ms);
         return starts.fold(alloc.created_ms, f64::max) >= settled_ms;
     }

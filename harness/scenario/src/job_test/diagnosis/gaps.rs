@@ -1,6 +1,7 @@
 //! Times in which a group had no instance, or in which an instance was replaced.
 
 use rehearse_nomad::client::cause;
+use rehearse_nomad::client::types::{ClientStatus, EvalStatus};
 use rehearse_nomad::finding::RunFinding;
 use serde_json::Value;
 
@@ -49,7 +50,7 @@ pub(super) fn incidents(seen: &RunObservations, group: &Group<'_>) -> Vec<Incide
             }
         } else if let Some(at) = alloc.stop_ms
  // The scheduler also stops a failed allocation when it replaces it.
- && alloc.status != "failed"
+ && alloc.status != ClientStatus::Failed
         {
             if group
                 .running_at(at + seen.together_ms)
@@ -330,7 +331,8 @@ pub(super) fn unplaced(seen: &RunObservations) -> impl Iterator<Item = Diagnosis
             .find(|(group, _)| !seen.may_be_away(job, group))?;
         let runs_nowhere =
             job.kind == JobKind::System && seen.allocations.iter().all(|alloc| alloc.job != job.id);
-        if !runs_nowhere && !evaluations.any(|evaluation| evaluation.status == "blocked") {
+        if !runs_nowhere && !evaluations.any(|evaluation| evaluation.status == EvalStatus::Blocked)
+        {
             return None;
         }
         let why = cause::of_placement(why);

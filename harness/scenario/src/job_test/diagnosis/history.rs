@@ -7,7 +7,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use futures::future::join_all;
 use rehearse_nomad::client::Api;
-use rehearse_nomad::client::types::AllocStub;
+use rehearse_nomad::client::types::{AllocStub, ClientStatus};
 use rehearse_nomad::directory::{AgentDirectory, MaybeStale};
 use rehearse_nomad::poll;
 use rehearse_nomad::timeline::{TimelineRecorder, millis};
@@ -97,7 +97,9 @@ impl History {
             });
             tasks.spawn(async move {
                 loop {
-                    second.read_files(|alloc| alloc.status == "running").await;
+                    second
+                        .read_files(|alloc| alloc.status == ClientStatus::Running)
+                        .await;
                     poll::rest(FILES_INTERVAL).await;
                 }
             });
@@ -158,7 +160,7 @@ impl Reader {
     fn forget_past(&self) -> Past {
         let mut past = Past::default();
         self.lock().retain(|id, alloc| {
-            if alloc.stop_ms.is_some() || !matches!(alloc.status.as_str(), "pending" | "running") {
+            if alloc.stop_ms.is_some() || !alloc.status.is_active() {
                 past.ended.insert(id.clone());
                 return false;
             }
@@ -236,7 +238,7 @@ impl Reader {
     /// Records the state of an allocation. Returns its ID with each failed task whose output is not known yet.
     fn update(&self, stub: &AllocStub, job: &str) -> Vec<(String, String)> {
         let mut seen = self.lock();
-        let is_over = !matches!(stub.client_status.as_str(), "pending" | "running");
+        let is_over = !stub.client_status.is_active();
         // A client that returns may call an allocation running again that an earlier run has lost.
         let is_of_earlier_run = !self.past.starts.is_empty() && self.at_ms(stub.create_time) == 0.0;
         let is_of_the_past = is_of_earlier_run

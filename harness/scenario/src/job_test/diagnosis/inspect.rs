@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
+use rehearse_nomad::client::types::ClientStatus;
 use rehearse_nomad::companion::Product;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::timeline::millis;
@@ -94,7 +95,7 @@ pub(super) async fn inspect(
     for (setting_path, service) in Vec::from_iter(services(group)) {
         let checks = blocks(service, &setting_path, "Checks", "check");
         for (setting_path, check) in checks.into_iter().chain([(setting_path, &Value::Null)]) {
-            if alloc.status == "running" && check["Type"] != "script" {
+            if alloc.status == ClientStatus::Running && check["Type"] != "script" {
                 inspection
                     .answers
                     .extend(ask(context, alloc, group, [service, check], setting_path).await);

@@ -25,6 +25,7 @@ mod untested;
 
 use std::collections::BTreeMap;
 
+use rehearse_nomad::client::types::ClientStatus;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject};
 use serde_json::Value;
 
@@ -197,7 +198,9 @@ impl<'s> Group<'s> {
         // Nomad's default for `min_healthy_time`.
         const STABLE_MS: f64 = 10_000.0;
         if !self.job.is_service() {
-            return alloc.ended_ms().filter(|_| alloc.status == "complete");
+            return alloc
+                .ended_ms()
+                .filter(|_| alloc.status == ClientStatus::Complete);
         }
         // Nomad judges only the instances of a deployment, and an earlier run may have made others.
         let is_deployed = self.job.has_deployment(self.is_updated(alloc))
@@ -220,8 +223,8 @@ impl<'s> Group<'s> {
     /// Returns the instances that Nomad still waits for, or that have failed and are not replaced yet.
     fn unready(&self, now_ms: f64) -> impl Iterator<Item = &'s ReportedAllocation> {
         self.iter().filter(move |alloc| {
-            let is_replaced =
-                alloc.status == "failed" && self.iter().any(|other| other.follows(alloc));
+            let is_replaced = alloc.status == ClientStatus::Failed
+                && self.iter().any(|other| other.follows(alloc));
             alloc.stop_ms.is_none() && !is_replaced && self.ready_ms(alloc, now_ms).is_none()
         })
     }
@@ -230,13 +233,14 @@ impl<'s> Group<'s> {
     fn troubled(&self, seen: &RunObservations) -> Option<&'s ReportedAllocation> {
         let given_up = self.iter().filter(|alloc| {
             // Without a deployment, nothing calls it unhealthy, and its replacement may not have failed yet.
-            let never_started = alloc.status == "failed" && alloc.start_errors().next().is_some();
+            let never_started =
+                alloc.status == ClientStatus::Failed && alloc.start_errors().next().is_some();
             (alloc.is_unhealthy || never_started)
                 && seen.struck_ms(alloc).is_none()
                 && !self.has_recovered(alloc)
         });
         let waiting = self.unready(seen.end_ms).filter(|alloc| {
-            alloc.status == "failed"
+            alloc.status == ClientStatus::Failed
                 || seen.hits.is_empty() && self.job.is_service()
                 || alloc.missing_data().next().is_some()
         });
@@ -256,7 +260,7 @@ impl<'s> Group<'s> {
         self.iter().any(|other| {
             other.follows(alloc)
                 && other.version == alloc.version
-                && (other.healthy_ms.is_some() || other.status == "complete")
+                && (other.healthy_ms.is_some() || other.status == ClientStatus::Complete)
         })
     }
 

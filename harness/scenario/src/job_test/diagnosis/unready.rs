@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 
 use rehearse_hcl::nearest;
+use rehearse_nomad::client::types::ClientStatus;
 use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::timeline::millis;
 use serde_json::Value;
@@ -48,7 +49,11 @@ pub(super) fn explain(seen: &RunObservations, group: &Group<'_>) -> Option<Diagn
             .allocations
             .iter()
             .filter(|other| other.job == alloc.job || !seen.dropped.contains_key(&alloc.job))
-            .any(|other| other.is_unhealthy || other.status == "failed" || replaces_crashed(other))
+            .any(|other| {
+                other.is_unhealthy
+                    || other.status == ClientStatus::Failed
+                    || replaces_crashed(other)
+            })
     {
         // The run has ended because of another instance, while this one was still starting.
         return None;

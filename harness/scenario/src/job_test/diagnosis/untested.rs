@@ -282,8 +282,7 @@ pub(crate) fn states(seen: &RunObservations, diagnoses: &[Diagnosis]) -> Vec<Run
 }
 
 fn why_unproven(job: &ScenarioJob, allocations: &[&ReportedAllocation]) -> Option<&'static str> {
-    let is_running =
-        |alloc: &&ReportedAllocation| matches!(alloc.status.as_str(), "pending" | "running");
+    let is_running = |alloc: &&ReportedAllocation| alloc.status.is_active();
     if allocations.is_empty() {
         Some("it was only registered")
     } else if !job.is_service() && allocations.iter().any(is_running) {

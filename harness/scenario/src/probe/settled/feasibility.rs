@@ -206,7 +206,7 @@ pub(super) fn has_unmodelled_reason(view: &View, job: &SettledProbeJob, group: &
         1
     };
     let mut newest_first = evaluations.iter().rev().take(current);
-    let failure = newest_first.find_map(|eval| eval.info.failed_tg_allocs.get(&group.name));
+    let failure = newest_first.find_map(|eval| eval.failed_tg_allocs.get(&group.name));
     let Some(failure) = failure else {
         return false;
     };

@@ -1,6 +1,8 @@
 //! Nomad's known bugs, each with the state that it leaves behind. A match names a failure, and never excuses it.
 
-use rehearse_nomad::client::types::DeploymentState;
+use rehearse_nomad::client::types::{
+    ClientStatus, DeploymentState, DeploymentStatus, JobStatus, NodeStatus,
+};
 use semver::Version;
 
 use super::feasibility::{CPU, booked_on};
@@ -124,9 +126,11 @@ pub(super) static KNOWN_BUGS: &[KnownBug] = &[
                     .iter()
                     .find(|node| node.info.id == service.node_id);
                 // A disconnected node is down once it has no allocation left.
-                match node.map(|node| node.info.status.as_str()) {
-                    Some("disconnected") => status.is_none() || job.presence == Presence::Purged,
-                    Some("down") => status.is_none() && job.presence == Presence::Purged,
+                match node.map(|node| &node.info.status) {
+                    Some(NodeStatus::Disconnected) => {
+                        status.is_none() || job.presence == Presence::Purged
+                    }
+                    Some(NodeStatus::Down) => status.is_none() && job.presence == Presence::Purged,
                     _ => false,
                 }
             })
@@ -150,7 +154,7 @@ pub(super) static KNOWN_BUGS: &[KnownBug] = &[
         fix: Fix::In(Version::new(1, 11, 3), 27516),
         rules: &[SchedulerRule::Status],
         shows_in: |view, job| {
-            job.status == "pending"
+            job.status == JobStatus::Pending
                 && view
                     .allocations
                     .iter()
@@ -210,7 +214,9 @@ pub(super) static KNOWN_BUGS: &[KnownBug] = &[
         since: ALWAYS,
         fix: Fix::In(Version::new(1, 10, 4), 26424),
         rules: &[SchedulerRule::Services],
-        shows_in: |view, job| registered(view, job).any(|(_, status)| status == Some("lost")),
+        shows_in: |view, job| {
+            registered(view, job).any(|(_, status)| status == Some(&ClientStatus::Lost))
+        },
     },
     KnownBug {
         title: "service registrations outlive their allocation",
@@ -218,8 +224,12 @@ pub(super) static KNOWN_BUGS: &[KnownBug] = &[
         fix: Fix::In(Version::new(1, 8, 0), 20590),
         rules: &[SchedulerRule::Services],
         shows_in: |view, job| {
-            registered(view, job)
-                .any(|(_, status)| matches!(status, None | Some("complete" | "failed")))
+            registered(view, job).any(|(_, status)| {
+                matches!(
+                    status,
+                    None | Some(ClientStatus::Complete | ClientStatus::Failed)
+                )
+            })
         },
     },
 ];
@@ -228,13 +238,13 @@ pub(super) static KNOWN_BUGS: &[KnownBug] = &[
 fn registered<'v>(
     view: &'v View,
     job: &'v SettledProbeJob,
-) -> impl Iterator<Item = (&'v Registration, Option<&'v str>)> {
+) -> impl Iterator<Item = (&'v Registration, Option<&'v ClientStatus>)> {
     view.registrations_of(job).map(|service| {
         let alloc = view
             .allocations
             .iter()
             .find(|alloc| alloc.id == service.alloc_id);
-        (service, alloc.map(|alloc| alloc.client_status.as_str()))
+        (service, alloc.map(|alloc| &alloc.client_status))
     })
 }
 
@@ -263,9 +273,9 @@ fn with_canaries<'v>(
     view: &'v View,
     job: &'v SettledProbeJob,
 ) -> impl Iterator<Item = (&'v Group, &'v DeploymentState)> {
-    let deployment = view
-        .deployment_of(job)
-        .filter(|deployment| deployment.status == "running" && job.scheduler == Scheduler::Service);
+    let deployment = view.deployment_of(job).filter(|deployment| {
+        deployment.status == DeploymentStatus::Running && job.scheduler == Scheduler::Service
+    });
     job.task_groups.iter().filter_map(move |group| {
         let state = deployment?.task_groups.get(&group.name)?;
         (state.desired_canaries > 0 && !state.promoted).then_some((group, state))
@@ -314,9 +324,10 @@ fn has_unmarked_failure(view: &View, job: &SettledProbeJob) -> bool {
         return false;
     };
     view.allocations_of(job).any(|alloc| {
-        alloc.client_status == "failed"
+        alloc.client_status == ClientStatus::Failed
             && alloc.job_version == job.version
-            && (deployment.status == "running" || alloc.modify_index < deployment.modify_index)
+            && (deployment.status == DeploymentStatus::Running
+                || alloc.modify_index < deployment.modify_index)
             && alloc.health() != Some(false)
             && alloc.followup_eval_id.is_empty()
             && alloc.desired_transition["Reschedule"] != true

@@ -18,6 +18,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use rehearse_nomad::client::ApiError;
+use rehearse_nomad::client::types::NodeStatus;
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::{self, PollOutcome};
 use rehearse_nomad::target::{Capability, Target};
@@ -223,7 +224,7 @@ fn unsettled_node(context: &StepContext<'_>, view: &View) -> Option<String> {
         .map(|client| client.info.name.as_str());
     for name in clients.filter(|name| !view.faulty.contains(*name)) {
         let mut nodes = view.nodes.iter().map(|node| &node.info);
-        match nodes.find(|node| node.name == name && node.status == "ready") {
+        match nodes.find(|node| node.name == name && node.status == NodeStatus::Ready) {
             None => {
                 return Some(format!(
                     "`{name}` has no active fault, but its node is not ready"

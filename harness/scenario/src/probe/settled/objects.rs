@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rehearse_jobspec::types::Constraint;
-use rehearse_nomad::client::types::{AllocStub, Node as NodeInfo, UpdateStrategy};
+use rehearse_nomad::client::types::{
+    AllocStub, ClientStatus, JobStatus, Node as NodeInfo, TaskStatus, UpdateStrategy,
+};
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -31,7 +33,7 @@ pub(super) struct SettledProbeJob {
     pub namespace: String,
     #[serde(rename = "Type")]
     pub scheduler: Scheduler,
-    pub status: String,
+    pub status: JobStatus,
     pub stop: bool,
     pub version: u64,
     pub create_index: u64,
@@ -129,7 +131,6 @@ pub(super) struct SettledProbeNode {
 pub(super) struct Alloc {
     #[serde(flatten)]
     pub stub: AllocStub,
-    pub namespace: String,
     /// Lists lack it, so it is only read for a live allocation that is unknown, or of an older version.
     #[serde(skip)]
     pub deployment_id: Option<String>,
@@ -210,13 +211,13 @@ impl Alloc {
 
     pub fn runs_task(&self, name: &str) -> bool {
         let task = self.task_states.get(name);
-        task.is_some_and(|task| task.state == "running")
+        task.is_some_and(|task| task.state == TaskStatus::Running)
     }
 
     /// Returns whether a crash, a lost node or a drain has ended it, and not a change of its job.
     pub fn awaits_replacement(&self) -> bool {
         self.next_allocation.is_empty()
-            && (self.client_status == "lost"
+            && (self.client_status == ClientStatus::Lost
                 || self.desired_transition["Migrate"] == true
                 || !self.is_told_to_stop())
     }
@@ -224,8 +225,8 @@ impl Alloc {
     /// Returns whether its client has not reported an end.
     pub fn is_live(&self) -> bool {
         matches!(
-            self.client_status.as_str(),
-            "pending" | "running" | "unknown"
+            self.client_status,
+            ClientStatus::Pending | ClientStatus::Running | ClientStatus::Unknown
         )
     }
 
@@ -251,7 +252,9 @@ impl Alloc {
 
     /// Nomad keeps only the last ten events of a task.
     pub fn has_started(&self) -> bool {
-        self.client_status == "running" || self.has_event("Started") || self.has_event("Terminated")
+        self.client_status == ClientStatus::Running
+            || self.has_event("Started")
+            || self.has_event("Terminated")
     }
 
     pub fn has_event(&self, event_type: &str) -> bool {

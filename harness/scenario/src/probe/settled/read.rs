@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures::{StreamExt as _, TryStreamExt as _, stream};
-use rehearse_nomad::client::cause::TimedEvaluation;
+use rehearse_nomad::client::types::{ClientStatus, Evaluation};
 use rehearse_nomad::client::{Api, ApiError, Query, segment};
 use rehearse_nomad::companion::{Companion, Product};
 use rehearse_nomad::directory::AgentDirectory;
@@ -16,8 +16,8 @@ use super::objects::{
     Alloc, Group, Presence, Registration, Scheduler, Service, SettledProbeJob, SettledProbeNode,
 };
 use super::view::{Fit, View};
+use crate::job::JobName;
 use crate::job::adapt::json::{list, text};
-use crate::job::{InNamespace, JobName};
 use crate::probe::health::{AllocationCheckStatus, AllocationHealth};
 
 const AT_ONCE: usize = 8;
@@ -53,7 +53,7 @@ impl View {
             let mut view = read_tables(&api, selection).await?;
             for alloc in &mut view.allocations {
                 if agents.has_ended_with_client(alloc) {
-                    "pending".clone_into(&mut alloc.stub.client_status);
+                    alloc.stub.client_status = ClientStatus::Pending;
                 }
             }
             view.add_checks(&api, consul).await;
@@ -195,15 +195,15 @@ async fn read_tables(api: &Api, selection: &Selection) -> Result<View, ApiError>
     view.registrations
         .retain(|service| names.contains(&service.job()));
     view.deployments
-        .retain(|listed| names.contains(&JobName::new(&listed.namespace, &listed.item.job_id)));
+        .retain(|listed| names.contains(&JobName::new(&listed.namespace, &listed.job_id)));
     view.add_own_versions(api).await?;
     let paths = names
         .iter()
         .map(|name| in_namespace("job", name, "/evaluations"));
-    view.evaluations = get_each::<Vec<TimedEvaluation>>(api, paths.collect())
+    view.evaluations = get_each::<Vec<Evaluation>>(api, paths.collect())
         .await?
         .concat();
-    view.evaluations.sort_by_key(|eval| eval.info.create_index);
+    view.evaluations.sort_by_key(|eval| eval.create_index);
     Ok(view)
 }
 
@@ -212,18 +212,21 @@ async fn read_jobs(api: &Api, selection: &Selection) -> Result<Vec<SettledProbeJ
     struct Stub {
         #[serde(rename = "ID")]
         id: String,
+        #[serde(rename = "Namespace", default)]
+        namespace: String,
         #[serde(rename = "ParentID", default)]
         parent_id: String,
         #[serde(rename = "JobSummary", default)]
         summary: Value,
     }
     let (mut paths, mut summaries) = (Vec::new(), BTreeMap::new());
-    for InNamespace { namespace, item } in api.get_pages("jobs", &Query::default()).await? {
+    for stub in api.get_pages("jobs", &Query::default()).await? {
         let Stub {
             id,
             parent_id,
+            namespace,
             summary,
-        } = item;
+        } = stub;
         let job = SettledProbeJob {
             id,
             parent_id,

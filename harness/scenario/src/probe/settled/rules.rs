@@ -1,5 +1,6 @@
 //! What must be true of a cluster that has nothing left to do. Everything here is a pure function of a [`View`].
 
+use rehearse_nomad::client::types::{DeploymentStatus, EvalStatus, JobStatus};
 use serde::{Deserialize, Serialize};
 
 use super::feasibility::{DIMENSIONS, booked_on, collisions, is_feasible, unmet_constraint};
@@ -100,7 +101,7 @@ pub(super) fn first_broken(
 pub(super) fn is_in_progress(view: &View, job: &SettledProbeJob) -> bool {
     let is_deploying = view
         .deployment_of(job)
-        .is_some_and(|deployment| deployment.status == "running");
+        .is_some_and(|deployment| deployment.status == DeploymentStatus::Running);
     let awaits_health = is_deploying
         && view.allocations_of(job).any(|alloc| {
             view.runs(alloc) && alloc.job_version == job.version && alloc.health().is_none()
@@ -140,7 +141,7 @@ fn drain(view: &View, job: &SettledProbeJob) -> Option<String> {
 
 fn evaluations(view: &View, job: &SettledProbeJob) -> Option<String> {
     let mut all = view.evaluations_of(job);
-    let has_work = all.any(|eval| eval.info.status == "pending" && !eval.is_delayed());
+    let has_work = all.any(|eval| eval.status == EvalStatus::Pending && !eval.is_delayed());
     has_work.then(|| "the scheduler has work left".to_owned())
 }
 
@@ -163,9 +164,9 @@ fn names(view: &View, job: &SettledProbeJob) -> Option<String> {
 /// A deployment may stand still only while an allocation waits.
 fn deployment(view: &View, job: &SettledProbeJob, wanted: &Wanted<'_>) -> Option<String> {
     let deployment = view.deployment_of(job)?;
-    let is_right = match deployment.status.as_str() {
-        "successful" | "cancelled" => true,
-        "failed" => view.has_failed_rightly(job),
+    let is_right = match deployment.status {
+        DeploymentStatus::Successful | DeploymentStatus::Cancelled => true,
+        DeploymentStatus::Failed => view.has_failed_rightly(job),
         _ => !wanted.waits().is_empty(),
     };
     (!is_right).then(|| in_words(deployment))
@@ -261,16 +262,18 @@ fn status(view: &View, job: &SettledProbeJob) -> Option<String> {
     let runs = view.allocations_of(job).any(|alloc| alloc.is_running());
     let has_work = view
         .evaluations_of(job)
-        .any(|eval| matches!(eval.info.status.as_str(), "pending" | "blocked"));
-    match job.status.as_str() {
+        .any(|eval| matches!(eval.status, EvalStatus::Pending | EvalStatus::Blocked));
+    match job.status {
         _ if job.presence == Presence::Missing => {
             Some("it was submitted and never stopped, but is not registered".to_owned())
         }
-        "dead" | "pending" if runs => Some(format!(
+        JobStatus::Dead | JobStatus::Pending if runs => Some(format!(
             "its status is {}, but an allocation runs",
             job.status
         )),
-        "pending" if !has_work => Some("its status is pending, but no evaluation is".to_owned()),
+        JobStatus::Pending if !has_work => {
+            Some("its status is pending, but no evaluation is".to_owned())
+        }
         _ => None,
     }
 }
@@ -280,7 +283,7 @@ fn timers(view: &View, job: &SettledProbeJob) -> Option<String> {
     let mut running = view.allocations_of(job).filter(|alloc| view.runs(alloc));
     let alloc = running.find(|alloc| {
         view.evaluations_of(job)
-            .any(|eval| eval.info.id == alloc.followup_eval_id && eval.info.status == "pending")
+            .any(|eval| eval.id == alloc.followup_eval_id && eval.status == EvalStatus::Pending)
     })?;
     Some(format!(
         "`{}` runs, but its follow-up evaluation is still pending",
@@ -290,7 +293,7 @@ fn timers(view: &View, job: &SettledProbeJob) -> Option<String> {
 
 /// A placement failure makes `nomad job run` exit with 2, so it needs a true reason, as a blocked evaluation does.
 fn placement(view: &View, job: &SettledProbeJob, wanted: &Wanted<'_>) -> Option<String> {
-    let eval = &view.evaluations_of(job).last()?.info;
+    let eval = view.evaluations_of(job).last()?;
     if eval.triggered_by != "job-register" {
         return None;
     }

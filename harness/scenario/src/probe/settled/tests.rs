@@ -1,5 +1,8 @@
 use std::collections::BTreeSet;
 
+use rehearse_nomad::client::types::{
+    ClientStatus, DeploymentStatus, DesiredStatus, Eligibility, EvalStatus, JobStatus,
+};
 use serde_json::{Value, json};
 
 use super::known::{Fix, KNOWN_BUGS, KnownBug};
@@ -58,7 +61,7 @@ fn changed(changes: &[Change]) -> View {
 }
 
 fn end_one(view: &mut View, status: &str) {
-    view.allocations[1].stub.client_status = status.into();
+    view.allocations[1].stub.client_status = status.to_owned().into();
     view.registrations.pop();
 }
 
@@ -76,13 +79,14 @@ const FAIL: Change = |view| end_one(view, "failed");
 const COMPLETE: Change = |view| end_one(view, "complete");
 const LOST: Change = |view| end_one(view, "lost");
 const BLOCK: Change = |view| {
-    view.evaluations[0].info.status = "blocked".into();
-    view.evaluations[0].info.failed_tg_allocs = parsed(json!({ "a": {} }));
+    view.evaluations[0].status = EvalStatus::Blocked;
+    view.evaluations[0].failed_tg_allocs = parsed(json!({ "a": {} }));
 };
-const PENDING: Change = |view| view.evaluations[0].info.status = "pending".into();
+const PENDING: Change = |view| view.evaluations[0].status = EvalStatus::Pending;
 const FAULT: Change = |view| view.faulty = ["n1".into()].into();
-const UNKNOWN: Change = |view| view.allocations[1].stub.client_status = "unknown".into();
-const INELIGIBLE: Change = |view| view.nodes[1].info.scheduling_eligibility = "ineligible".into();
+const UNKNOWN: Change = |view| view.allocations[1].stub.client_status = ClientStatus::Unknown;
+const INELIGIBLE: Change =
+    |view| view.nodes[1].info.scheduling_eligibility = Eligibility::Ineligible;
 const SYSTEM: Change = |view| {
     view.jobs[0].scheduler = Scheduler::System;
     view.fits
@@ -109,7 +113,7 @@ const PURGED: Change =
     |view| view.jobs[0] = SettledProbeJob::absent(view.jobs[0].name(), Presence::Purged);
 const NOTHING_RUNS: Change = |view| view.allocations.clear();
 const BATCH: Change = |view| view.jobs[0].scheduler = Scheduler::Batch;
-const DEPLOYING: Change = |view| view.deployments[0].item.status = "running".into();
+const DEPLOYING: Change = |view| view.deployments[0].status = DeploymentStatus::Running;
 const SAME_NAME: Change = |view| view.allocations[1].stub.name = "web.a[0]".into();
 const OLD: Change = |view| view.allocations[1].stub.job_version = 0;
 const FOLLOW_UP: Change = |view| {
@@ -120,8 +124,8 @@ const FOLLOW_UP: Change = |view| {
 const CANARY: Change = |view| {
     view.jobs[0].task_groups[0].count = 1;
     view.jobs[0].task_groups[0].update = parsed(json!({ "Canary": 1 }));
-    view.deployments[0].item.status = "running".into();
-    view.deployments[0].item.task_groups = parsed(
+    view.deployments[0].status = DeploymentStatus::Running;
+    view.deployments[0].task_groups = parsed(
         json!({ "a": { "DesiredCanaries": 1, "HealthyAllocs": 1, "PlacedCanaries": ["a0"] } }),
     );
     view.allocations[0].stub.deployment_status = parsed(json!({ "Healthy": true, "Canary": true }));
@@ -131,7 +135,7 @@ const AUTO_PROMOTE: Change =
     |view| view.jobs[0].task_groups[0].update = parsed(json!({ "Canary": 1, "AutoPromote": true }));
 
 const UNPLACED: Change = |view| {
-    let eval = &mut view.evaluations[0].info;
+    let eval = &mut view.evaluations[0];
     eval.triggered_by = "job-register".into();
     eval.failed_tg_allocs = parsed(json!({ "a": {} }));
 };
@@ -141,7 +145,7 @@ const PLANTED: &[(SchedulerRule, &[Change])] = &[
     (SchedulerRule::Clients, &[UNKNOWN]),
     (
         SchedulerRule::Clients,
-        &[|view| view.allocations[0].stub.desired_status = "stop".into()],
+        &[|view| view.allocations[0].stub.desired_status = DesiredStatus::Stop],
     ),
     (
         SchedulerRule::Drain,
@@ -153,7 +157,7 @@ const PLANTED: &[(SchedulerRule, &[Change])] = &[
     (SchedulerRule::Deployment, &[DEPLOYING]),
     (
         SchedulerRule::Deployment,
-        &[|view| view.deployments[0].item.status = "failed".into()],
+        &[|view| view.deployments[0].status = DeploymentStatus::Failed],
     ),
     (SchedulerRule::Deployment, &[CANARY, AUTO_PROMOTE]),
     (
@@ -182,7 +186,7 @@ const PLANTED: &[(SchedulerRule, &[Change])] = &[
     (
         SchedulerRule::Count,
         &[FAIL, |view| {
-            view.deployments[0].item.status = "paused".into()
+            view.deployments[0].status = DeploymentStatus::Paused
         }],
     ),
     // An old allocation has the tasks of its own version.
@@ -206,7 +210,7 @@ const PLANTED: &[(SchedulerRule, &[Change])] = &[
     (
         SchedulerRule::Count,
         &[CANARY, |view| {
-            view.allocations[0].stub.client_status = "lost".into()
+            view.allocations[0].stub.client_status = ClientStatus::Lost
         }],
     ),
     (
@@ -229,7 +233,10 @@ const PLANTED: &[(SchedulerRule, &[Change])] = &[
     // The same ID in another namespace is another job.
     (
         SchedulerRule::Count,
-        &[|view| view.allocations[1].namespace = "shop".into(), SMALL],
+        &[
+            |view| view.allocations[1].stub.namespace = "shop".into(),
+            SMALL,
+        ],
     ),
     (SchedulerRule::Count, &[FAIL]),
     (SchedulerRule::Count, &[COMPLETE]),
@@ -280,7 +287,7 @@ const PLANTED: &[(SchedulerRule, &[Change])] = &[
     ),
     (
         SchedulerRule::Status,
-        &[|view| view.jobs[0].status = "dead".into()],
+        &[|view| view.jobs[0].status = JobStatus::Dead],
     ),
 ];
 
@@ -329,7 +336,7 @@ fn what_nomad_is_right_to_do_breaks_no_rule() {
         (
             Some("its deployment to be resumed"),
             &[OLD, |view| {
-                view.deployments[0].item.status = "paused".into()
+                view.deployments[0].status = DeploymentStatus::Paused
             }],
         ),
         (None, &[BATCH, COMPLETE, FINISH]),
@@ -348,7 +355,7 @@ fn what_nomad_is_right_to_do_breaks_no_rule() {
         (
             no_node,
             &[FAIL, BLOCK, |view| {
-                view.evaluations[0].info.failed_tg_allocs =
+                view.evaluations[0].failed_tg_allocs =
                     parsed(json!({ "a": { "DimensionExhausted": { "disk": 1 } } }))
             }],
         ),
@@ -458,12 +465,12 @@ fn a_known_bug_is_named_only_with_its_evidence_and_on_its_versions() {
     // The pull request, an affected version, a violation, and what shows that this bug is its cause.
     let cases: [(u32, &str, &[Change], Change); 8] = [
         (27499, "1.11.2", &[SYSTEM, COMPLETE], |view| {
-            view.allocations[1].stub.desired_status = "stop".into()
+            view.allocations[1].stub.desired_status = DesiredStatus::Stop
         }),
         (
             27516,
             "1.9.7",
-            &[|view| view.jobs[0].status = "pending".into()],
+            &[|view| view.jobs[0].status = JobStatus::Pending],
             |view| view.jobs.push(parsed(json!({ "ID": "web-2" }))),
         ),
         (25923, "1.9.7", &[PENDING, FOLLOW_UP], |view| {
@@ -482,21 +489,17 @@ fn a_known_bug_is_named_only_with_its_evidence_and_on_its_versions() {
             27497,
             "1.11.2",
             &[SYSTEM, DEPLOYING, |view| {
-                view.deployments[0].item.task_groups =
-                    parsed(json!({ "a": { "HealthyAllocs": 2 } }))
+                view.deployments[0].task_groups = parsed(json!({ "a": { "HealthyAllocs": 2 } }))
             }],
-            |view| {
-                view.deployments[0].item.task_groups =
-                    parsed(json!({ "a": { "HealthyAllocs": 1 } }))
-            },
+            |view| view.deployments[0].task_groups = parsed(json!({ "a": { "HealthyAllocs": 1 } })),
         ),
         (
             26424,
             "1.9.7",
             &[INELIGIBLE, |view| {
-                view.allocations[1].stub.client_status = "failed".into()
+                view.allocations[1].stub.client_status = ClientStatus::Failed
             }],
-            |view| view.allocations[1].stub.client_status = "lost".into(),
+            |view| view.allocations[1].stub.client_status = ClientStatus::Lost,
         ),
         (
             20590,
@@ -530,9 +533,9 @@ fn a_bug_without_a_fix_is_named_only_with_its_evidence() {
         ("`auto_promote` hangs", &[CANARY, AUTO_PROMOTE], |view| {
             let mut drained = view.allocations[0].clone();
             (drained.stub.id, drained.next_allocation) = ("a2".into(), "a0".into());
-            drained.stub.client_status = "complete".into();
+            drained.stub.client_status = ClientStatus::Complete;
             view.allocations.insert(0, drained);
-            let state = view.deployments[0].item.task_groups.get_mut("a").unwrap();
+            let state = view.deployments[0].task_groups.get_mut("a").unwrap();
             state.placed_canaries.push("a2".into());
         }),
         ("issues/8671", &[CANARY, LOST], UNPLACED),
@@ -542,16 +545,15 @@ fn a_bug_without_a_fix_is_named_only_with_its_evidence() {
             &[DEPLOYING, |view| {
                 view.allocations[0].stub.deployment_status = parsed(json!({ "Healthy": false }))
             }],
-            |view| view.deployments[0].item.create_index = 1,
+            |view| view.deployments[0].create_index = 1,
         ),
         ("is not replaced", &[FAIL], |view| {
-            view.deployments[0].item.modify_index = 1
+            view.deployments[0].modify_index = 1
         }),
         (
             "never placed",
             &[DEPLOYING, OLD, SMALL, |view| {
-                view.deployments[0].item.task_groups =
-                    parsed(json!({ "a": { "DesiredCanaries": 1 } }))
+                view.deployments[0].task_groups = parsed(json!({ "a": { "DesiredCanaries": 1 } }))
             }],
             |view| view.allocations = healthy().allocations,
         ),

@@ -2,12 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rehearse_nomad::client::cause::{self, AllocationFailureReason, TimedEvaluation};
-use rehearse_nomad::client::types::Deployment;
+use rehearse_nomad::client::cause::{self, AllocationFailureReason};
+use rehearse_nomad::client::types::{
+    ClientStatus, Deployment, DeploymentStatus, Eligibility, EvalStatus, Evaluation, NodeStatus,
+};
 use serde::Deserialize;
 
 use super::objects::{Alloc, Group, Presence, Registration, SettledProbeJob, SettledProbeNode};
-use crate::job::{InNamespace, JobName};
+use crate::job::JobName;
 use crate::probe::health::{AllocationCheckStatus, AllocationHealth};
 
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
@@ -21,8 +23,8 @@ pub(super) struct View {
     /// The allocations that the servers no longer list, as they were last seen. No rule counts them.
     #[serde(skip)]
     pub removed: Vec<Alloc>,
-    pub deployments: Vec<InNamespace<Deployment>>,
-    pub evaluations: Vec<TimedEvaluation>,
+    pub deployments: Vec<Deployment>,
+    pub evaluations: Vec<Evaluation>,
     pub registrations: Vec<Registration>,
     /// The names of the clients whose allocations do not count.
     pub faulty: BTreeSet<String>,
@@ -96,10 +98,10 @@ impl View {
     pub fn evaluations_of<'v>(
         &'v self,
         job: &'v SettledProbeJob,
-    ) -> impl Iterator<Item = &'v TimedEvaluation> {
+    ) -> impl Iterator<Item = &'v Evaluation> {
         self.evaluations
             .iter()
-            .filter(|eval| job.owns(&eval.namespace, &eval.info.job_id))
+            .filter(|eval| job.owns(&eval.namespace, &eval.job_id))
     }
 
     pub fn registrations_of<'v>(
@@ -115,11 +117,10 @@ impl View {
     pub fn deployment_of(&self, job: &SettledProbeJob) -> Option<&Deployment> {
         let own = self.deployments.iter().filter(|listed| {
             job.presence == Presence::Registered
-                && job.owns(&listed.namespace, &listed.item.job_id)
-                && listed.item.job_version == job.version
-                && listed.item.create_index >= job.create_index
+                && job.owns(&listed.namespace, &listed.job_id)
+                && listed.job_version == job.version
+                && listed.create_index >= job.create_index
         });
-        let own = own.map(|listed| &listed.item);
         own.max_by_key(|deployment| deployment.create_index)
     }
 
@@ -128,8 +129,8 @@ impl View {
     pub fn is_unknown(&self, alloc: &Alloc) -> bool {
         let is_away = self
             .node_of(alloc)
-            .is_some_and(|node| node.info.status == "disconnected");
-        alloc.client_status == "unknown" || alloc.is_live() && is_away
+            .is_some_and(|node| node.info.status == NodeStatus::Disconnected);
+        alloc.client_status == ClientStatus::Unknown || alloc.is_live() && is_away
     }
 
     /// Returns whether an allocation belongs to the deployment of its job's current version. The version alone does not
@@ -158,12 +159,12 @@ impl View {
 
     pub fn is_blocked(&self, job: &SettledProbeJob) -> bool {
         self.evaluations_of(job)
-            .any(|eval| eval.info.status == "blocked")
+            .any(|eval| eval.status == EvalStatus::Blocked)
     }
 
     pub fn has_failed_to_place(&self, job: &SettledProbeJob, group: &Group) -> bool {
         self.evaluations_of(job)
-            .any(|eval| eval.info.failed_tg_allocs.contains_key(&group.name))
+            .any(|eval| eval.failed_tg_allocs.contains_key(&group.name))
     }
 
     /// Returns whether the deployment of a system job has failed for a true reason.
@@ -171,7 +172,7 @@ impl View {
         job.is_per_node()
             && self
                 .deployment_of(job)
-                .is_some_and(|deployment| deployment.status == "failed")
+                .is_some_and(|deployment| deployment.status == DeploymentStatus::Failed)
             && !self.allocations_of(job).any(Alloc::is_wrongly_unhealthy)
     }
 
@@ -181,8 +182,8 @@ impl View {
 
     pub fn takes_work(&self, node: &SettledProbeNode) -> bool {
         let info = &node.info;
-        info.status == "ready"
-            && info.scheduling_eligibility == "eligible"
+        info.status == NodeStatus::Ready
+            && info.scheduling_eligibility == Eligibility::Eligible
             && !self.faulty.contains(&info.name)
     }
 

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use rehearse_nomad::client::cause::TimedEvaluation;
 use rehearse_nomad::client::types::Evaluation;
 use serde::{Deserialize, Serialize};
 
@@ -147,13 +146,13 @@ impl Violation {
             steps: Vec::new(),
             scheduled: view
                 .evaluations_of(job)
-                .map(|eval| (created_ms(context, eval), describe(&eval.info)))
+                .map(|eval| (created_ms(context, eval), describe(eval)))
                 .collect(),
             step: 0,
             allocations: history(view, job),
             evaluations: view
                 .evaluations_of(job)
-                .map(|eval| eval.info.clone())
+                .map(|eval| (*eval).clone())
                 .collect(),
         }
     }
@@ -191,7 +190,7 @@ fn describe(eval: &Evaluation) -> String {
     text
 }
 
-fn created_ms(context: &StepContext<'_>, eval: &TimedEvaluation) -> f64 {
+fn created_ms(context: &StepContext<'_>, eval: &Evaluation) -> f64 {
     let created = instant_of(eval.created());
     created.map_or(0.0, |created| context.recorder.at_ms(created))
 }

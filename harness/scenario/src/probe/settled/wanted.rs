@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use rehearse_nomad::client::types::{Deployment, DeploymentState};
+use rehearse_nomad::client::types::{ClientStatus, Deployment, DeploymentState, DeploymentStatus};
 
 use super::feasibility::{has_room, has_unmodelled_reason};
 use super::objects::{Alloc, Group, Scheduler, SettledProbeJob};
@@ -138,13 +138,13 @@ impl<'v> Rollout<'v> {
         }
     }
 
-    fn has_status(&self, status: &str) -> bool {
+    fn has_status(&self, status: DeploymentStatus) -> bool {
         self.deployment
             .is_some_and(|deployment| deployment.status == status)
     }
 
     fn is_deploying(&self) -> bool {
-        self.has_status("running") || self.has_status("paused")
+        self.has_status(DeploymentStatus::Running) || self.has_status(DeploymentStatus::Paused)
     }
 
     /// Returns the group's part of the deployment, if that waits for canaries or their promotion.
@@ -164,7 +164,7 @@ impl<'v> Rollout<'v> {
     fn finish(mut self, of_canaries: Option<&Wait>) -> Vec<State> {
         let mut strategies = self.job.task_groups.iter().flat_map(|group| &group.update);
         let is_manual = strategies.any(|update| update.canary > 0 && !update.auto_promote);
-        let wait = if self.has_status("paused") {
+        let wait = if self.has_status(DeploymentStatus::Paused) {
             Some(Wait::Resumption)
         } else if self.view.has_failed_rightly(self.job) {
             Some(Wait::NewVersion)
@@ -290,7 +290,7 @@ impl<'v> Rollout<'v> {
             );
         }
         let policy = &self.group.reschedule_policy;
-        let has_failed = last.is_some_and(|last| last.client_status == "failed");
+        let has_failed = last.is_some_and(|last| last.client_status == ClientStatus::Failed);
         if has_failed && !policy.unlimited && policy.attempts == 0 {
             text += ", and its `reschedule` block allows no attempt";
             return self.states.push(State::Broken(SchedulerRule::Count, text));
@@ -302,7 +302,7 @@ impl<'v> Rollout<'v> {
         }
         // A higher count takes effect after the promotion, but what has run before must be replaced at once.
         let is_added = last.is_none() && has_others && self.canaries().is_some();
-        let is_paused = self.has_status("paused") && last.is_none();
+        let is_paused = self.has_status(DeploymentStatus::Paused) && last.is_none();
         let state = self.unplaced(SchedulerRule::Count, text);
         if is_paused {
             self.states.push(State::Waits(Wait::Resumption));
@@ -403,7 +403,7 @@ impl<'v> Rollout<'v> {
                     self.states.push(self.waits_for_node());
                 }
                 _ if last.is_some_and(|last| {
-                    last.client_status == "failed" && self.is_current(last)
+                    last.client_status == ClientStatus::Failed && self.is_current(last)
                 }) =>
                 {
                     self.states.push(State::Broken(
@@ -412,7 +412,8 @@ impl<'v> Rollout<'v> {
                     ));
                 }
                 _ if runs_old_version
-                    || !self.has_status("successful") && self.deployment.is_some() =>
+                    || !self.has_status(DeploymentStatus::Successful)
+                        && self.deployment.is_some() =>
                 {
                     self.behind.push(self.unplaced(SchedulerRule::Count, text));
                 }

@@ -1,6 +1,6 @@
 //! What the scheduler and the agents said in a run that did not pass.
 
-use rehearse_nomad::client::types::Evaluation;
+use rehearse_nomad::client::types::{EvalStatus, Evaluation};
 use rehearse_nomad::escape::html as escaped;
 use rehearse_nomad::spec::AgentName;
 use time::OffsetDateTime;
@@ -18,7 +18,9 @@ pub(super) fn evaluations(all: &[Evaluation]) -> String {
     let mut shown = Vec::new();
     for of_job in all.chunk_by(|eval, next| eval.job_id == next.job_id) {
         for (age, eval) in of_job.iter().rev().enumerate() {
-            if age < EVALUATIONS_PER_JOB || matches!(eval.status.as_str(), "pending" | "blocked") {
+            if age < EVALUATIONS_PER_JOB
+                || matches!(eval.status, EvalStatus::Pending | EvalStatus::Blocked)
+            {
                 shown.push(eval);
             }
         }
@@ -33,7 +35,7 @@ pub(super) fn evaluations(all: &[Evaluation]) -> String {
             code(&eval.job_id),
             code(&format!("{:.8}", eval.id)),
             escaped(&eval.triggered_by),
-            escaped(&eval.status),
+            escaped(eval.status.as_str()),
             escaped(&evaluation_details(eval).join("; ")),
         ]);
     }
@@ -46,7 +48,7 @@ pub(super) fn evaluations(all: &[Evaluation]) -> String {
 }
 
 fn is_routine(eval: &Evaluation) -> bool {
-    eval.status == "complete" && evaluation_details(eval).is_empty()
+    eval.status == EvalStatus::Complete && evaluation_details(eval).is_empty()
 }
 
 /// Returns the last errors that the agents have logged since the start of the run, which is in RFC 3339.
@@ -118,7 +120,7 @@ mod tests {
     #[test]
     fn evaluations_are_shown_only_if_one_has_details_or_is_not_complete() {
         let evaluation = |status: &str, description: &str| Evaluation {
-            status: status.to_owned(),
+            status: status.to_owned().into(),
             status_description: description.to_owned(),
             ..Evaluation::default()
         };
@@ -145,7 +147,7 @@ mod tests {
     #[test]
     fn an_evaluation_that_still_waits_is_shown_however_old_it_is() {
         let mut all = vec![Evaluation::default(); 20];
-        all[0].status = "blocked".to_owned();
+        all[0].status = EvalStatus::Blocked;
         all[0].failed_tg_allocs = [(
             "web".to_owned(),
             serde_json::json!({ "NodesEvaluated": 3, "DimensionExhausted": { "cpu": 3 } }),

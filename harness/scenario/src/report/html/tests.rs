@@ -1,6 +1,6 @@
 //! Tests of the HTML pages.
 
-use rehearse_nomad::client::types::Evaluation;
+use rehearse_nomad::client::types::{ClientStatus, EvalStatus, Evaluation};
 use rehearse_nomad::finding::{FileLocation, RunFindingKind};
 use rehearse_nomad::measure::Measure;
 use rehearse_nomad::spec::{AgentName, Role};
@@ -211,7 +211,7 @@ fn healthy_allocation() -> ReportedAllocation {
         output: Some(vec!["listening".to_owned()]),
     };
     ReportedAllocation {
-        status: "running".to_owned(),
+        status: ClientStatus::Running,
         healthy_ms: Some(2_500.0),
         tasks: [("web".to_owned(), task)].into(),
         ..ReportedAllocation::default()
@@ -232,7 +232,7 @@ fn the_reason_is_followed_by_the_timeline_and_the_steps() {
         .push(RunFindingKind::Advice.with("set `tolerant`"));
     report.engine.simulated = false;
     report.evaluations = vec![Evaluation {
-        status: "blocked".to_owned(),
+        status: EvalStatus::Blocked,
         ..Evaluation::default()
     }];
     let log = "2026-11-28T09:43:05.000Z [ERROR] raft: failed to heartbeat".to_owned();

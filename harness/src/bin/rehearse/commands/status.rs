@@ -6,7 +6,9 @@ use std::time::Duration;
 
 use nomad_harness::failure::Failure;
 use rehearse_cluster::local::LocalCluster;
-use rehearse_nomad::client::types::{AutopilotHealth, Members, NodeStub, RaftConfiguration};
+use rehearse_nomad::client::types::{
+    AutopilotHealth, Members, NodeStatus, NodeStub, RaftConfiguration,
+};
 use rehearse_nomad::client::{Api, ApiError, Query};
 use rehearse_nomad::companion::{Companion, Product};
 use rehearse_nomad::directory::AgentDirectory;
@@ -355,7 +357,7 @@ impl Nomad {
         let healthy = servers.find(|server| server.name == member.name);
         vec![
             member.name.clone(),
-            member.status.clone(),
+            member.status.to_string(),
             role.to_owned(),
             healthy
                 .map_or("unknown", |s| if s.healthy { "yes" } else { "no" })
@@ -373,10 +375,10 @@ fn node_cells(node: &NodeStub, agents: &[AgentRow]) -> Vec<String> {
         .iter()
         .find(|agent| agent.info.name.as_str() == node.name);
     let is_stopped = agent.is_some_and(|agent| agent.process != AgentState::Running);
-    let status = if is_stopped && node.status == "ready" {
+    let status = if is_stopped && node.status == NodeStatus::Ready {
         "ready (agent is not running)".to_owned()
     } else {
-        node.status.clone()
+        node.status.to_string()
     };
     let mut drivers = Vec::new();
     for (name, driver) in node.drivers.iter().filter(|(_, driver)| driver.detected) {
@@ -387,7 +389,7 @@ fn node_cells(node: &NodeStub, agents: &[AgentRow]) -> Vec<String> {
         node.name.clone(),
         node.id.chars().take(8).collect(),
         status,
-        node.scheduling_eligibility.clone(),
+        node.scheduling_eligibility.to_string(),
         node.drain.to_string(),
         drivers.join(", "),
         node.datacenter.clone(),

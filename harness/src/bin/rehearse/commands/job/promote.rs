@@ -5,6 +5,7 @@ use std::process::ExitCode;
 use nomad_harness::deploy::has_canaries;
 use nomad_harness::failure::Failure;
 use rehearse_nomad::client::Api;
+use rehearse_nomad::client::types::DeploymentStatus;
 use rehearse_nomad::escape;
 
 use super::run::{locate, servers};
@@ -32,7 +33,8 @@ pub async fn run(args: JobPromoteArgs, context: &Context) -> Result<ExitCode, Fa
     let id = &name.id;
     let read = |api: Api| async move { api.latest_deployment(id).await };
     let deployment = servers.ask_leader(read).await?;
-    let waiting = deployment.filter(|latest| latest.status == "running" && has_canaries(latest));
+    let waiting = deployment
+        .filter(|latest| latest.status == DeploymentStatus::Running && has_canaries(latest));
     let Some(deployment) = waiting else {
         let problem = format!("job `{job}` has no canaries that wait for promotion");
         let hint = format!("rehearse job status {job}");

@@ -150,7 +150,7 @@ fn cells(alloc: &AllocStub) -> Vec<String> {
         alloc.id.get(..8).unwrap_or(&alloc.id).to_owned(),
         alloc.job_version.to_string(),
         alloc.node_name.clone(),
-        alloc.desired_status.clone(),
-        alloc.client_status.clone(),
+        alloc.desired_status.to_string(),
+        alloc.client_status.to_string(),
     ]
 }

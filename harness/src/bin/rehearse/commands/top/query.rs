@@ -5,7 +5,9 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use rehearse_cluster::local::LocalCluster;
-use rehearse_nomad::client::types::{AllocStub, Deployment as Stub, NodeStub};
+use rehearse_nomad::client::types::{
+    AllocStub, ClientStatus, Deployment as Stub, DeploymentStatus, NodeStub,
+};
 use rehearse_nomad::client::{Api, ApiError, Query};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::spec::Role;
@@ -137,7 +139,11 @@ async fn query(api: &Api) -> Result<Answers, ApiError> {
             Some(_) => "not healthy",
             None => "unknown",
         };
-        let server = (member.status.clone(), role.to_owned(), health.to_owned());
+        let server = (
+            member.status.to_string(),
+            role.to_owned(),
+            health.to_owned(),
+        );
         answers.servers.insert(member.addr.clone(), server);
     }
     Ok(answers)
@@ -186,20 +192,19 @@ impl Answers {
 
     fn node(&self, name: &str) -> Option<(String, String, String)> {
         let node = self.nodes.iter().find(|node| node.name == name)?;
-        let runs = self
-            .allocations
-            .iter()
-            .filter(|alloc| alloc.node_id == node.id && alloc.client_status == "running");
+        let runs = self.allocations.iter().filter(|alloc| {
+            alloc.node_id == node.id && alloc.client_status == ClientStatus::Running
+        });
         let eligibility = if node.drain {
             "draining".to_owned()
         } else {
-            node.scheduling_eligibility.clone()
+            node.scheduling_eligibility.to_string()
         };
         let count = match runs.count() {
             1 => "1 allocation".to_owned(),
             n => format!("{n} allocations"),
         };
-        Some((node.status.clone(), eligibility, count))
+        Some((node.status.to_string(), eligibility, count))
     }
 
     fn allocations(&self) -> Vec<TopAllocation> {
@@ -217,11 +222,11 @@ impl Answers {
 }
 
 fn is_live(stub: &AllocStub) -> bool {
-    ["running", "pending"].contains(&stub.client_status.as_str())
+    stub.client_status.is_active()
 }
 
 fn allocation(stub: &AllocStub) -> TopAllocation {
-    let mut status = stub.client_status.clone();
+    let mut status = stub.client_status.to_string();
     if stub.is_told_to_stop() && is_live(stub) {
         status.push_str(", stopping");
     }
@@ -240,8 +245,10 @@ fn allocation(stub: &AllocStub) -> TopAllocation {
         node: stub.node_name.clone(),
         version: stub.job_version,
         is_live: is_live(stub),
-        has_problem: ["failed", "lost", "unknown"].contains(&stub.client_status.as_str())
-            || healthy == Some(false),
+        has_problem: matches!(
+            stub.client_status,
+            ClientStatus::Failed | ClientStatus::Lost | ClientStatus::Unknown
+        ) || healthy == Some(false),
         status,
         health: health.to_owned(),
     }
@@ -257,8 +264,8 @@ fn deployment(stub: &Stub) -> TopDeployment {
     TopDeployment {
         job: stub.job_id.clone(),
         version: stub.job_version,
-        status: stub.status.clone(),
+        status: stub.status.to_string(),
         groups: groups.collect::<Vec<_>>().join(", "),
-        has_problem: stub.status == "failed",
+        has_problem: stub.status == DeploymentStatus::Failed,
     }
 }
