@@ -14,7 +14,6 @@ pub mod job;
 pub mod job_test;
 mod lists;
 pub mod mutex;
-mod need;
 pub mod pick;
 mod plural;
 pub mod probe;

@@ -122,11 +122,9 @@ impl ClusterExt for Cluster {
     }
 
     async fn inject(&self, fault: Fault, agent: Agent<'_>) -> Result<(), Failure> {
-        check_fault(self.target(), fault.into())
-            .await
-            .map_err(for_test)?;
+        check_fault(self.target(), fault).await.map_err(for_test)?;
         let on = AgentSelector::Named(vec![agent.name().clone()]);
-        let injected = runner::inject_and_keep(&with_journal(self).await?, fault.into(), &on).await;
+        let injected = runner::inject_and_keep(&with_journal(self).await?, fault, &on).await;
         if matches!(fault, Fault::Isolate | Fault::Partition | Fault::Detach) {
             self.changes().isolated.insert(agent.name().clone());
         }

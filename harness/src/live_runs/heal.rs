@@ -456,9 +456,9 @@ pub(super) fn leave_faults_to_machines(folder: &LiveClusterFolder) -> Result<(),
     strike(folder, is_known_to_machines).map(drop)
 }
 
-/// An added fault that only uses Nomad's API is in no journal but that of the run.
+/// Of the faults that only use Nomad's API, the machines record only those of nodes.
 fn is_known_to_machines(change: &RunChange) -> bool {
-    matches!(change, RunChange::Inject { fault, .. } if fault.released().is_some() || !fault.needs().is_empty())
+    matches!(change, RunChange::Inject { fault, .. } if fault.needs().is_some() || fault.is_of_node())
 }
 
 /// Removes changes from the journal of runs, and returns them.

@@ -50,7 +50,7 @@ pub(super) fn obstacle(scenario: &Scenario, is_built_in: bool, facts: &Facts) ->
     {
         return Some(why);
     }
-    let has_faults = !scenario.all_needs().is_empty();
+    let has_faults = !scenario.needs().is_empty();
     let needs_servers = has_faults || calls.any(|call| call.at.is_some());
     let disturbs = has_faults
         || steps
@@ -174,7 +174,7 @@ pub(super) fn fits_any_size(scenario: &Scenario) -> bool {
                 Some(Condition::Allocations { nodes: Some(_), .. })
             )
     });
-    scenario.all_needs().is_empty() && !counts_on_agents
+    scenario.needs().is_empty() && !counts_on_agents
 }
 
 pub(super) fn injects(step: &Step, wanted: Fault) -> bool {

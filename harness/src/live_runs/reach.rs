@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use rehearse_nomad::spec::{AgentName, Role};
-use rehearse_scenario::fault::{AnyFault, Fault};
+use rehearse_scenario::fault::Fault;
 use rehearse_scenario::pick::AgentSelector;
 use rehearse_scenario::report::ranges;
 use rehearse_scenario::step::Step;
@@ -48,7 +48,7 @@ pub(super) struct Choice {
 
 #[derive(Clone)]
 pub(super) struct Hit {
-    pub(super) fault: AnyFault,
+    pub(super) fault: Fault,
     pub(super) on: Choice,
     /// Whether a `stop` is only for the agent.
     pub(super) keeps_tasks: bool,
@@ -56,11 +56,11 @@ pub(super) struct Hit {
 
 impl Hit {
     pub(super) fn is_one_of(&self, faults: &[Fault]) -> bool {
-        faults.iter().any(|fault| self.fault == *fault)
+        faults.contains(&self.fault)
     }
 
     pub(super) fn is_about_node(&self) -> bool {
-        self.is_one_of(&[Fault::Drain, Fault::Ineligible])
+        self.fault.is_of_node()
     }
 }
 
@@ -136,8 +136,8 @@ impl Reach {
                 ..
             } => None,
             Step::Heal { fault, .. } => return self.active.retain(|hit| hit.fault != *fault),
-            Step::Restart { .. } => Some(Fault::Restart.into()),
-            Step::Drain { .. } => Some(Fault::Drain.into()),
+            Step::Restart { .. } => Some(Fault::Restart),
+            Step::Drain { .. } => Some(Fault::Drain),
             _ => step.injected(),
         };
         let on = step.clone().agents_mut().map(|pick| self.choose(pick));

@@ -25,7 +25,7 @@ use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::finding::FileLocation;
 use rehearse_nomad::target::{AgentInfo, Target};
-use rehearse_scenario::fault::AnyFault;
+use rehearse_scenario::fault::Fault;
 use rehearse_scenario::job::JobTestMode;
 use rehearse_scenario::report::{Report, Verdict};
 use rehearse_scenario::runner::ReportFolder;
@@ -247,21 +247,20 @@ pub fn nomad_variables(
 }
 
 /// Refuses a fault that a cluster does not support.
-pub async fn check_fault(cluster: &LocalCluster, fault: AnyFault) -> Result<(), Failure> {
+pub async fn check_fault(cluster: &LocalCluster, fault: Fault) -> Result<(), Failure> {
     let name = cluster.name();
-    for needed in fault.needs() {
-        if !needed.is_met_by(cluster) {
-            let problem = format!("cluster `{name}` does not support `{fault}`");
-            let hint = needed.how_to_enable().map(str::to_owned);
-            return Err(Failure::new(Exit::WrongInput, hint, problem));
-        }
-        if let Some(needed) = needed.released()
-            && let Some(why) = cluster.why_unavailable(needed).await
-        {
-            return Err(Failure::environment(format!(
-                "`{fault}` does not work here: {why}"
-            )));
-        }
+    let Some(needed) = fault.needs() else {
+        return Ok(());
+    };
+    if !cluster.capabilities().contains(&needed) {
+        let problem = format!("cluster `{name}` does not support `{fault}`");
+        let hint = needed.how_to_enable().map(str::to_owned);
+        return Err(Failure::new(Exit::WrongInput, hint, problem));
+    }
+    if let Some(why) = cluster.why_unavailable(needed).await {
+        return Err(Failure::environment(format!(
+            "`{fault}` does not work here: {why}"
+        )));
     }
     Ok(())
 }

@@ -11,7 +11,7 @@ use rehearse_nomad::agent_config::{CONFIG_DIR, CONFIG_FILE};
 use rehearse_nomad::poll::{PollOutcome, eventually};
 use rehearse_nomad::target::{AgentState, Capability, Target as _};
 use rehearse_nomad::timeline::TimelineRecorder;
-use rehearse_scenario::fault::{ALL_FAULTS, AnyFault, Fault};
+use rehearse_scenario::fault::Fault;
 use rehearse_scenario::scenario;
 use rehearse_scenario::step::{ActiveFaults, StepContext, StepError, StepPosition};
 
@@ -68,8 +68,8 @@ const TICK: Duration = Duration::from_millis(50);
 
 pub(crate) fn tests() -> Vec<Test> {
     let mut tests = Vec::new();
-    for &fault in ALL_FAULTS {
-        if !AnyFault::from(fault).is_of_machine() {
+    for fault in Fault::all() {
+        if !fault.is_of_machine() {
             continue;
         }
         for start in STARTS {

@@ -252,11 +252,6 @@ impl Target for LocalCluster {
         })
     }
 
-    fn can_list_client_tasks(&self) -> bool {
-        // Both need clients that have the built-in program, and our paths.
-        self.capabilities.contains(&Capability::KeepTasks)
-    }
-
     async fn client_tasks(
         &self,
         client: &AgentName,

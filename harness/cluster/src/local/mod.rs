@@ -439,7 +439,7 @@ fn capabilities_with_our_files(
             capabilities.push(Capability::AddClient);
         }
         if programs.values().all(|program| program.tools) {
-            capabilities.push(Capability::KeepTasks);
+            capabilities.extend([Capability::KeepTasks, Capability::ClientState]);
         }
     }
     Ok(capabilities)

@@ -59,22 +59,13 @@ pub enum Capability {
     AddClient,
     /// Run Nomad itself on this machine, not simulated agents.
     RealNomad,
+    /// List the tasks of a client without asking a server.
+    ClientState,
 }
 
 impl Capability {
-    /// Returns all capabilities.
-    pub fn all() -> impl Iterator<Item = Self> {
-        Self::ALL.into_iter().chain([
-            Self::Consul,
-            Self::Vault,
-            Self::KeepTasks,
-            Self::AddClient,
-            Self::RealNomad,
-        ])
-    }
-
-    /// Most capabilities. Its length is part of its type, so it cannot grow. [`Capability::all`] has the others, too.
-    pub const ALL: [Self; 21] = [
+    /// All capabilities.
+    pub const ALL: &[Self] = &[
         Self::Kill,
         Self::StopStart,
         Self::Pause,
@@ -96,6 +87,12 @@ impl Capability {
         Self::Clock,
         Self::Readdress,
         Self::Ec2,
+        Self::Consul,
+        Self::Vault,
+        Self::KeepTasks,
+        Self::AddClient,
+        Self::RealNomad,
+        Self::ClientState,
     ];
 
     /// Returns the command that enables it, if it depends on an option.
@@ -108,6 +105,9 @@ impl Capability {
                 "a new cluster on this machine with one region, without --from, --data-size or --snapshot",
             ),
             Self::RealNomad => Some("rehearse run --nomad-binary PATH"),
+            Self::ClientState => {
+                Some("a local cluster with `--engine binary` or `--engine release`")
+            }
             Self::Fill => Some("rehearse up --data-size 1GiB"),
             Self::RestartEngine => Some(
                 "rehearse run --restart-engine-with 'sudo systemctl restart docker', which stops \

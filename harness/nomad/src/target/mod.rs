@@ -277,10 +277,6 @@ pub trait Target: Send + Sync {
     fn missing_task_api(&self) -> Option<String> {
         None
     }
-    /// Returns whether it supports [`Target::client_tasks`].
-    fn can_list_client_tasks(&self) -> bool {
-        false
-    }
     /// Returns the tasks that are found on a client itself; `None` if its machine is off.
     async fn client_tasks(
         &self,

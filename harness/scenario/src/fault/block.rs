@@ -3,12 +3,12 @@
 use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_nomad::target::{Capability, ControlError, Target, Traffic, Way};
 
-use super::{Effect, FaultWord, Released};
+use super::{Effect, FaultWord};
 
 pub(super) const MUTE: FaultWord = FaultWord {
     name: "mute",
     about: "drops everything that an agent sends to other agents; it still receives",
-    needs: &[Released(Capability::Block)],
+    needs: Some(Capability::Block),
     takes_down: false,
     inject: |target, agent, _| Box::pin(block(target, agent, Way::Out, Traffic::All)),
     heal: |target, agent| target.heal(agent),

@@ -4,14 +4,14 @@
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{AgentState, Capability, ControlError, Target};
 
-use super::{Effect, FaultWord, Released};
+use super::{Effect, FaultWord};
 
 pub(super) const WORD: FaultWord = FaultWord {
     name: "corrupt-log",
     about: "kills a server with SIGKILL, overwrites every other page of its Raft log and \
             starts it again; healing deletes its data and starts it as a new server at the \
             same address",
-    needs: &[Released(Capability::Spoil)],
+    needs: Some(Capability::Spoil),
     takes_down: true,
     inject: |target, agent, _| Box::pin(inject(target, agent)),
     heal: |target, agent| Box::pin(heal(target, agent)),

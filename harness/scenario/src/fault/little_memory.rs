@@ -3,7 +3,7 @@
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{Capability, ControlError, Target};
 
-use super::{Effect, FaultWord, Released};
+use super::{Effect, FaultWord};
 
 /// How much more memory the agent may use. With less, even an idle agent is killed at once.
 const SPARE_BYTES: u64 = 8 << 20;
@@ -12,7 +12,7 @@ pub(super) const WORD: FaultWord = FaultWord {
     name: "little-memory",
     about: "limits the memory of an agent and its tasks to 8 MiB more than they use, without \
             swap: the kernel kills processes that need more",
-    needs: &[Released(Capability::Squeeze)],
+    needs: Some(Capability::Squeeze),
     takes_down: true,
     inject: |target, agent, _| target.squeeze(agent, Some(SPARE_BYTES)),
     heal: |target, agent| Box::pin(heal(target, agent)),

@@ -18,7 +18,6 @@ pub(crate) mod node;
 mod overlap;
 mod pause;
 mod process;
-mod released;
 mod restart_engine;
 mod seal;
 mod shape;
@@ -30,34 +29,32 @@ use std::fmt;
 use futures::future::BoxFuture;
 use rehearse_nomad::companion::Product;
 use rehearse_nomad::spec::AgentName;
-use rehearse_nomad::target::{AgentInfo, AgentState, ControlError, Target};
+use rehearse_nomad::target::{AgentInfo, AgentState, Capability, ControlError, Target};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 pub(crate) use self::overlap::AgentChange;
 pub(crate) use self::trace::Effect;
-use crate::need::ClusterNeed::{self, Released};
 pub use node::drain;
 
-/// The faults that [`Fault`] has no variant for, because it is released. New ones go here.
-const ADDED: &[FaultWord] = &[];
-
-/// Generates the released faults from a table with their names and implementations.
+/// Generates [`Fault`] from a table with the definition of each variant.
 macro_rules! faults {
     ($($(#[$doc:meta])* $name:ident => $word:expr,)+) => {
-        /// A fault.
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-        #[serde(rename_all = "kebab-case")]
+        /// A fault. Scenarios and journals call it by its name.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+        #[non_exhaustive]
         pub enum Fault {
             $($(#[$doc])* $name,)+
         }
 
-        /// All variants of [`Fault`].
-        pub const ALL_FAULTS: &[Fault] = &[$(Fault::$name),+];
+        impl Fault {
+            /// Returns all faults.
+            pub fn all() -> impl Iterator<Item = Self> + Clone {
+                [$(Self::$name),+].into_iter()
+            }
 
-        impl From<Fault> for AnyFault {
-            fn from(fault: Fault) -> Self {
-                match fault {
-                    $(Fault::$name => Self(&$word),)+
+            fn word(self) -> &'static FaultWord {
+                match self {
+                    $(Self::$name => &$word,)+
                 }
             }
         }
@@ -128,9 +125,6 @@ faults! {
     Seal => seal::WORD,
 }
 
-/// The first faults of [`ALL_FAULTS`]. Their number is a part of this type, so it cannot grow.
-pub const FAULTS: [Fault; 29] = *ALL_FAULTS.first_chunk().unwrap();
-
 type Action<'a> = BoxFuture<'a, Result<(), ControlError>>;
 
 /// Defines a fault.
@@ -139,8 +133,8 @@ pub(crate) struct FaultWord {
     pub name: &'static str,
     /// What it does, in one line.
     pub about: &'static str,
-    /// What the cluster must have; nothing if the HTTP API is enough.
-    pub needs: &'static [ClusterNeed],
+    /// What the cluster must have; `None` if the HTTP API is enough.
+    pub needs: Option<Capability>,
     /// Whether the agent's process may not be running while the fault is active.
     pub takes_down: bool,
     /// Gets the agent, and all agents that are affected at the same time, including that one.
@@ -149,91 +143,100 @@ pub(crate) struct FaultWord {
     pub effect: Effect,
 }
 
-/// A fault of either table. Runs and journals use this type, and store its name.
-#[derive(Clone, Copy)]
-pub struct AnyFault(pub(crate) &'static FaultWord);
-
-impl AnyFault {
-    pub fn all() -> impl Iterator<Item = Self> + Clone {
-        let released = ALL_FAULTS.iter().copied().map(Self::from);
-        released.chain(ADDED.iter().map(Self))
-    }
-
+impl Fault {
+    /// Returns the fault with this name.
     pub fn named(name: &str) -> Option<Self> {
         Self::all().find(|fault| fault.name() == name)
     }
 
+    /// Returns its name, e.g. `kill`.
     pub fn name(self) -> &'static str {
-        self.0.name
+        self.word().name
     }
 
-    pub fn needs(self) -> &'static [ClusterNeed] {
-        self.0.needs
+    /// Returns what it does, in one line.
+    pub fn about(self) -> &'static str {
+        self.word().about
     }
 
-    /// Returns its variant, if it has one.
-    pub fn released(self) -> Option<Fault> {
-        ALL_FAULTS.iter().copied().find(|fault| self == *fault)
+    /// Returns the capability that the cluster must have; `None` if the HTTP API is enough.
+    pub fn needs(self) -> Option<Capability> {
+        self.word().needs
     }
 
-    pub(crate) fn is_one_of(self, faults: &[Fault]) -> bool {
-        faults.iter().any(|fault| self == *fault)
+    /// Returns whether the agent's process may not be running while the fault is active.
+    pub fn takes_down(self) -> bool {
+        self.word().takes_down
     }
 
-    pub(crate) fn is_of_network(self) -> bool {
-        matches!(self.0.effect, Effect::Filter | Effect::Queue)
+    /// Injects the fault into one agent. `together` contains all agents that are affected at the same time.
+    ///
+    /// # Errors
+    /// If the target cannot do it.
+    pub async fn inject(
+        self,
+        target: &dyn Target,
+        agent: &AgentName,
+        together: &[AgentName],
+    ) -> Result<(), ControlError> {
+        (self.word().inject)(target, agent, together).await
+    }
+
+    /// Heals the fault. Does nothing to an agent that does not have it.
+    ///
+    /// # Errors
+    /// If the target cannot do it.
+    pub async fn heal(self, target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
+        (self.word().heal)(target, agent).await
+    }
+
+    /// Returns whether it affects the agent's network. Healing one such fault removes all of them from the agent.
+    pub fn is_of_network(self) -> bool {
+        matches!(self.word().effect, Effect::Filter | Effect::Queue)
     }
 
     /// Returns whether it is a network fault or a limit. These belong to the machine, and outlast a start of its agent.
     pub fn is_of_machine(self) -> bool {
-        self.is_of_network() || matches!(self.0.effect, Effect::Limits)
+        self.is_of_network() || matches!(self.word().effect, Effect::Limits)
     }
 
     /// Returns why it does not work on this product; `None` stands for Nomad.
     pub(crate) fn misfit(self, product: Option<Product>) -> Option<String> {
-        match (self.released(), product) {
-            (Some(Fault::Seal), Some(Product::Vault)) => None,
-            (Some(Fault::Seal), _) => Some("`seal` is for Vault".to_owned()),
-            (Some(Fault::Kill | Fault::Stop | Fault::Restart | Fault::Pause), _) | (_, None) => {
-                None
-            }
+        match (self, product) {
+            (Self::Seal, Some(Product::Vault))
+            | (Self::Kill | Self::Stop | Self::Restart | Self::Pause, _) => None,
+            (Self::Seal, _) => Some("`seal` is for Vault".to_owned()),
+            (_, None) => None,
             (_, Some(product)) => Some(format!(
                 "`{self}` is for Nomad's agents: {product} takes `kill`, `stop`, `restart` and `pause`"
             )),
         }
     }
 
+    /// Returns whether it changes a client's node in Nomad, and leaves the agent alone.
+    pub fn is_of_node(self) -> bool {
+        matches!(self, Self::Ineligible | Self::Drain)
+    }
+
     /// Returns whether it can keep clients and servers from talking to each other.
     pub(crate) fn can_end_contact(self) -> bool {
-        !self.is_one_of(&[Fault::Ineligible, Fault::Drain])
+        !self.is_of_node()
     }
 }
 
-impl<F: Into<AnyFault> + Copy> PartialEq<F> for AnyFault {
-    fn eq(&self, other: &F) -> bool {
-        self.name() == (*other).into().name()
-    }
-}
-
-impl fmt::Display for AnyFault {
+impl fmt::Display for Fault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.name())
     }
 }
 
-impl fmt::Debug for AnyFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.name())
-    }
-}
-
-impl Serialize for AnyFault {
+impl Serialize for Fault {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.serialize_str(self.name())
     }
 }
 
-impl<'de> Deserialize<'de> for AnyFault {
+impl<'de> Deserialize<'de> for Fault {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let name = String::deserialize(deserializer)?;
         Self::named(&name).ok_or_else(|| de::Error::custom(format!("unknown fault `{name}`")))
@@ -289,10 +292,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_match_the_json() {
-        for &fault in ALL_FAULTS {
-            let json = serde_json::to_string(&fault).expect("plain data");
-            assert_eq!(json, format!("\"{}\"", fault.name()));
+    fn each_fault_is_stored_under_a_name_of_its_own() {
+        for fault in Fault::all() {
+            let json = serde_json::to_string(&fault).unwrap();
+            assert_eq!(json, format!("\"{fault}\""));
+            assert_eq!(serde_json::from_str::<Fault>(&json).unwrap(), fault);
         }
     }
 }

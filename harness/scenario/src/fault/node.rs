@@ -25,7 +25,7 @@ const NO_DEADLINE: DrainSpec = DrainSpec {
 pub(super) const INELIGIBLE: FaultWord = FaultWord {
     name: "ineligible",
     about: "makes a client's node ineligible for new work; work that runs there stays",
-    needs: &[],
+    needs: None,
     takes_down: false,
     inject: |target, agent, _| Box::pin(make_ineligible(target, agent)),
     heal: |target, agent| Box::pin(make_eligible(target, agent)),

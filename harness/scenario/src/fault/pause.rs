@@ -3,12 +3,12 @@
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{AgentState, Capability, ControlError, Target};
 
-use super::{Effect, FaultWord, Released};
+use super::{Effect, FaultWord};
 
 pub(super) const WORD: FaultWord = FaultWord {
     name: "pause",
     about: "freezes an agent; its connections stay open, but it does not respond",
-    needs: &[Released(Capability::Pause)],
+    needs: Some(Capability::Pause),
     takes_down: false,
     inject: |target, agent, _| target.pause(agent),
     heal: |target, agent| Box::pin(heal(target, agent)),

@@ -3,14 +3,14 @@
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{Capability, ControlError, Target};
 
-use super::{Effect, FaultWord, Released};
+use super::{Effect, FaultWord};
 
 /// A crash: the process ends at once, without a clean shutdown.
 pub(super) const KILL: FaultWord = FaultWord {
     name: "kill",
     about: "kills an agent with SIGKILL, as if its machine lost power: its tasks die, too, \
             and its connections are reset",
-    needs: &[Released(Capability::Kill)],
+    needs: Some(Capability::Kill),
     takes_down: true,
     inject: |target, agent, _| target.kill(agent),
     heal: |target, agent| Box::pin(super::start_if_ended(target, agent)),
@@ -21,7 +21,7 @@ pub(super) const KILL: FaultWord = FaultWord {
 pub(super) const STOP: FaultWord = FaultWord {
     name: "stop",
     about: "stops an agent with SIGTERM, as an operator would, and waits until it has ended",
-    needs: &[Released(Capability::StopStart)],
+    needs: Some(Capability::StopStart),
     inject: |target, agent, _| target.stop(agent),
     ..KILL
 };
@@ -30,7 +30,7 @@ pub(super) const STOP: FaultWord = FaultWord {
 pub(super) const RESTART: FaultWord = FaultWord {
     name: "restart",
     about: "stops an agent with SIGTERM and starts it again at once",
-    needs: &[Released(Capability::StopStart)],
+    needs: Some(Capability::StopStart),
     inject: |target, agent, _| Box::pin(restart(target, agent)),
     ..KILL
 };
@@ -45,7 +45,7 @@ pub(super) const WIPE: FaultWord = FaultWord {
     name: "wipe",
     about: "kills an agent with SIGKILL and deletes its data; healing starts it as a new \
             agent at the same address. If all servers were wiped, their ACLs are bootstrapped again",
-    needs: &[Released(Capability::Wipe)],
+    needs: Some(Capability::Wipe),
     inject: |target, agent, _| Box::pin(wipe(target, agent)),
     ..KILL
 };

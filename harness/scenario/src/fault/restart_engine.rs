@@ -4,14 +4,14 @@
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{Capability, ControlError, Target};
 
-use super::{Effect, FaultWord, Released};
+use super::{Effect, FaultWord};
 
 pub(super) const WORD: FaultWord = FaultWord {
     name: "restart-engine",
     about: "restarts the Docker daemon, which ends all containers on it; needs \
             `--restart-engine-with`; healing waits for the engine and starts the agents that \
             ended",
-    needs: &[Released(Capability::RestartEngine)],
+    needs: Some(Capability::RestartEngine),
     takes_down: true,
     inject: |target, agent, together| Box::pin(inject(target, agent, together)),
     heal: |target, agent| Box::pin(heal(target, agent)),

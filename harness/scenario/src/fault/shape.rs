@@ -2,12 +2,12 @@
 
 use rehearse_nomad::target::{Capability, Line};
 
-use super::{Effect, FaultWord, Released};
+use super::{Effect, FaultWord};
 
 pub(super) const DELAY: FaultWord = FaultWord {
     name: "delay",
     about: "delays everything that an agent sends by 100 ms",
-    needs: &[Released(Capability::Delay)],
+    needs: Some(Capability::Delay),
     takes_down: false,
     inject: |target, agent, _| target.shape(agent, Line::Late { ms: 100 }),
     heal: |target, agent| target.heal(agent),
@@ -17,7 +17,7 @@ pub(super) const DELAY: FaultWord = FaultWord {
 pub(super) const LOSS: FaultWord = FaultWord {
     name: "loss",
     about: "drops a tenth of the packets that an agent sends",
-    needs: &[Released(Capability::Loss)],
+    needs: Some(Capability::Loss),
     inject: |target, agent, _| target.shape(agent, Line::Lossy { percent: 10 }),
     ..DELAY
 };
@@ -25,7 +25,7 @@ pub(super) const LOSS: FaultWord = FaultWord {
 pub(super) const RATE: FaultWord = FaultWord {
     name: "rate",
     about: "limits an agent to sending 256 kbit/s; packets that wait for more than 2 s are dropped",
-    needs: &[Released(Capability::Rate)],
+    needs: Some(Capability::Rate),
     inject: |target, agent, _| target.shape(agent, Line::Slow { kbit_per_s: 256 }),
     ..DELAY
 };

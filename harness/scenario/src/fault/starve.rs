@@ -2,7 +2,7 @@
 
 use rehearse_nomad::target::Capability;
 
-use super::{Effect, FaultWord, Released};
+use super::{Effect, FaultWord};
 
 /// The remaining share of a processor, which is the smallest that Docker accepts. With 3 %, a simulated leader of a
 /// release build still sends its heartbeats in time.
@@ -11,7 +11,7 @@ const CPUS: f64 = 0.01;
 pub(super) const WORD: FaultWord = FaultWord {
     name: "starve",
     about: "limits an agent to 1 % of one CPU core",
-    needs: &[Released(Capability::Throttle)],
+    needs: Some(Capability::Throttle),
     takes_down: false,
     inject: |target, agent, _| target.throttle(agent, Some(CPUS)),
     heal: |target, agent| target.throttle(agent, None),

@@ -4,7 +4,7 @@ use futures::future::BoxFuture;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{AgentState, Target};
 
-use super::{AnyFault, Fault};
+use super::Fault;
 use crate::lists::joined_if_any;
 
 /// Prints how many packets the kernel dropped in the agent's network.
@@ -24,10 +24,11 @@ pub(crate) enum Effect {
     Traced(for<'a> fn(&'a dyn Target, &'a AgentName) -> BoxFuture<'a, Option<String>>),
 }
 
-impl AnyFault {
-    /// See [`Fault::dropped_packets`].
+impl Fault {
+    /// Returns how many packets from or to an agent were dropped so far; `None` if this fault drops none or the target
+    /// cannot count them.
     pub async fn dropped_packets(self, target: &dyn Target, agent: &AgentName) -> Option<u64> {
-        match self.0.effect {
+        match self.word().effect {
             Effect::Filter => dropped_packets(target, agent).await,
             _ => None,
         }
@@ -36,7 +37,7 @@ impl AnyFault {
     /// Returns whether its effect is cheap to see, and is there as soon as it is injected. The effect of other faults
     /// is checked before they are healed, so that the check does not delay the next step.
     pub(crate) fn shows_at_once(self) -> bool {
-        matches!(self.0.effect, Effect::Process) || !self.can_end_contact()
+        matches!(self.word().effect, Effect::Process) || !self.can_end_contact()
     }
 
     /// Returns the state of the agent's network or limits, if this fault changes one of them.
@@ -45,7 +46,7 @@ impl AnyFault {
         target: &dyn Target,
         agent: &AgentName,
     ) -> Option<String> {
-        match self.0.effect {
+        match self.word().effect {
             Effect::Filter | Effect::Queue => target.network_state(agent).await.ok(),
             Effect::Limits => target.limits(agent).await.ok(),
             Effect::Process | Effect::Traced(_) => None,
@@ -59,7 +60,7 @@ impl AnyFault {
         agent: &AgentName,
         before: Option<&str>,
     ) -> bool {
-        match self.0.effect {
+        match self.word().effect {
             Effect::Filter | Effect::Queue | Effect::Limits => {
                 let now = self.changed_state(target, agent).await;
                 now.zip(before).is_some_and(|(now, before)| now != before)
@@ -75,14 +76,15 @@ impl AnyFault {
         }
     }
 
-    /// See [`Fault::trace`].
+    /// Returns evidence that the fault is active, if there is any. `before` is [`Self::dropped_packets`] from before the
+    /// injection.
     pub async fn trace(
         self,
         target: &dyn Target,
         agent: &AgentName,
         before: Option<u64>,
     ) -> Option<String> {
-        match self.0.effect {
+        match self.word().effect {
             Effect::Filter => {
                 let packets = dropped_packets(target, agent).await?.checked_sub(before?)?;
                 Some(match packets {

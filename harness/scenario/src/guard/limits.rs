@@ -9,7 +9,7 @@ use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::Target;
 
 use super::{ExistingJobs, HEALTHY_WITHIN, INTERVAL, LiveRunGuard, RESPONSE_WITHIN, listed};
-use crate::fault::{AnyFault, Fault};
+use crate::fault::Fault;
 use crate::job::JobName;
 use crate::probe::Condition;
 use crate::probe::look::answer;
@@ -87,7 +87,7 @@ impl LiveRunGuard {
         agent: &AgentName,
     ) -> Result<(), StepError> {
         let context = StepContext::without_run(target);
-        self.check_fault(&context, fault.into(), std::slice::from_ref(agent))
+        self.check_fault(&context, fault, std::slice::from_ref(agent))
             .await
     }
 
@@ -95,14 +95,14 @@ impl LiveRunGuard {
     pub(crate) async fn check_fault(
         &self,
         context: &StepContext<'_>,
-        fault: AnyFault,
+        fault: Fault,
         agents: &[AgentName],
     ) -> Result<(), StepError> {
         let hits_server = context
             .agents
             .servers()
             .any(|server| agents.contains(&server.info.name));
-        let risks_quorum = hits_server && !fault.is_one_of(&[Fault::Drain, Fault::Ineligible]);
+        let risks_quorum = hits_server && !fault.is_of_node();
         self.check_health(context, risks_quorum).await?;
         self.check_mark(context).await?;
 

@@ -10,7 +10,7 @@ use rehearse_nomad::spec::AgentName;
 
 use super::changes::{OwnNode, is_eligible};
 use super::{INTERVAL, LiveRunGuard, RESPONSE_WITHIN};
-use crate::fault::{AnyFault, Fault};
+use crate::fault::Fault;
 
 /// An undo needs a leader, too, and waits as long for one.
 const LEADER_WITHIN: Duration = Duration::from_secs(60);
@@ -20,11 +20,11 @@ impl LiveRunGuard {
     pub(crate) async fn add_nodes(
         &self,
         agents: &AgentDirectory,
-        fault: AnyFault,
+        fault: Fault,
         hit: &[AgentName],
     ) -> Result<(), ApiError> {
-        let closes = fault.is_one_of(&[Fault::Drain, Fault::Ineligible]);
-        let stops = fault.is_one_of(&[Fault::Stop, Fault::Restart]);
+        let closes = fault.is_of_node();
+        let stops = matches!(fault, Fault::Stop | Fault::Restart);
         // Without a server, no node can change.
         if !closes && !stops || agents.servers().next().is_none() {
             return Ok(());

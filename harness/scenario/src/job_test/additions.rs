@@ -7,7 +7,7 @@ use rehearse_nomad::spec::Role;
 
 use super::JobKind;
 use super::replacement::{Impact, Replacement, SAMPLE_JOB, SAMPLE_JOB_V2, is_sample_load, submits};
-use crate::fault::{AnyFault, Fault};
+use crate::fault::Fault;
 use crate::job::{JobTestMode, JobsAtStart, ScenarioJob, ScenarioJobs};
 use crate::pick::AgentSelector;
 use crate::probe::Condition;
@@ -326,10 +326,10 @@ fn loss_by_step(step: &Step) -> AllowedRequestLoss {
 
 /// Returns a step for each kind of fault that these steps leave active, the newest first.
 fn missing_heals(steps: &[Step]) -> impl Iterator<Item = Step> {
-    let mut active: Vec<AnyFault> = Vec::new();
+    let mut active: Vec<Fault> = Vec::new();
     for step in all_steps(steps) {
         let (fault, is_active) = match (step, step.injected(), step.healed()) {
-            (Step::Drain { .. }, ..) => (Fault::Drain.into(), true),
+            (Step::Drain { .. }, ..) => (Fault::Drain, true),
             (_, Some(fault), _) => (fault, true),
             (_, _, Some(fault)) => (fault, false),
             _ => continue,
@@ -342,5 +342,5 @@ fn missing_heals(steps: &[Step]) -> impl Iterator<Item = Step> {
     active
         .into_iter()
         .rev()
-        .map(|fault| Step::heal(fault, None))
+        .map(|fault| Step::Heal { fault, of: None })
 }

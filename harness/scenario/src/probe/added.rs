@@ -11,9 +11,9 @@ use serde::{Deserialize, Serialize};
 use super::evidence::Grounds;
 use super::{Condition, client_tasks, log, node, placement, settled};
 use crate::grammar::Keyword;
-use crate::need::ClusterNeed;
 use crate::pick::AgentSelector;
 use crate::step::StepContext;
+use rehearse_nomad::target::Capability;
 
 /// What `expect` checks. `Display` completes the sentence "expect ...".
 #[async_trait]
@@ -25,7 +25,7 @@ pub(crate) trait Probe: fmt::Display + Sync {
     async fn evidence(&self, context: &StepContext<'_>, agents: &AgentDirectory) -> Grounds;
     /// Returns the jobs that it refers to.
     fn jobs(&self) -> Vec<&str>;
-    fn needs(&self) -> Vec<ClusterNeed>;
+    fn needs(&self) -> Vec<Capability>;
     /// Returns whether it needs a server of Nomad. If not, it can be checked while all of them are down.
     fn asks_servers(&self) -> bool {
         true

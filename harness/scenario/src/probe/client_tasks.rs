@@ -18,7 +18,6 @@ use super::evidence::{Grounds, first_hand};
 use super::look::done_if;
 use super::{AnyProbe, Probe, log};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
-use crate::need::ClusterNeed;
 use crate::pick::AgentSelector;
 use crate::plural::counted;
 use crate::step::StepContext;
@@ -27,12 +26,6 @@ use crate::step::StepContext;
 const INTERVAL: Duration = Duration::from_millis(500);
 /// How many tasks a message describes.
 const DESCRIBED_MAX: usize = 8;
-
-const ACCESS_TO_CLIENTS: ClusterNeed = ClusterNeed::Added {
-    word: "client-state",
-    how_to_enable: Some("a local cluster with `--engine binary` or `--engine release`"),
-    is_met_by: |target| target.can_list_client_tasks(),
-};
 
 pub(super) const WORD: Keyword<AnyProbe> = Keyword {
     name: "client_tasks",
@@ -263,8 +256,8 @@ impl Probe for ClientTasks {
         Vec::from_iter(self.on.job().into_iter().chain([self.job.as_str()]))
     }
 
-    fn needs(&self) -> Vec<ClusterNeed> {
-        vec![Capability::RealNomad.into(), ACCESS_TO_CLIENTS]
+    fn needs(&self) -> Vec<Capability> {
+        vec![Capability::RealNomad, Capability::ClientState]
     }
 
     fn patience(&self) -> Duration {

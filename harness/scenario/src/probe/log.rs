@@ -17,7 +17,6 @@ use time::format_description::well_known::Rfc3339;
 use super::evidence::{EvidenceSubject, Grounds, OnStaleEvidence, ProbeEvidence, instant_of};
 use super::{AnyProbe, Probe};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
-use crate::need::ClusterNeed;
 use crate::pick::AgentSelector;
 use crate::step::{StepContext, fresh};
 
@@ -100,8 +99,8 @@ impl Probe for Log {
         Vec::from_iter(self.on.job())
     }
 
-    fn needs(&self) -> Vec<ClusterNeed> {
-        vec![Capability::RealNomad.into()]
+    fn needs(&self) -> Vec<Capability> {
+        vec![Capability::RealNomad]
     }
 
     fn asks_servers(&self) -> bool {

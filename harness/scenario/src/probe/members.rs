@@ -116,14 +116,11 @@ pub(super) async fn evidence(context: &StepContext<'_>, agents: &AgentDirectory)
 
 async fn has_left_gossip(context: &StepContext<'_>, server: &AgentWithApi) -> bool {
     let (name, faults) = (&server.info.name, &context.ledger);
-    let cut_off = faults.agents_with(|fault| fault.is_one_of(&END_GOSSIP));
+    let cut_off = faults.agents_with(|fault| END_GOSSIP.contains(&fault));
     if faults.is_halted(name) || cut_off.contains(name) {
         return true;
     }
-    if !faults
-        .agents_with(|fault| fault.0.takes_down)
-        .contains(name)
-    {
+    if !faults.agents_with(Fault::takes_down).contains(name) {
         return false;
     }
 

@@ -46,7 +46,6 @@ use serde::{Deserialize, Serialize};
 use self::evidence::{Grounds, first_hand, of_answering, of_running, of_scheduler};
 use crate::grammar::Keyword;
 use crate::job::{ExpectedAllocations, OwnService, ServiceEndpoint};
-use crate::need::ClusterNeed;
 use crate::plural::counted;
 use crate::step::{StepContext, fresh};
 
@@ -417,9 +416,9 @@ impl Probe for Condition {
         }
     }
 
-    fn needs(&self) -> Vec<ClusterNeed> {
+    fn needs(&self) -> Vec<Capability> {
         match self {
-            Self::ConsulLeader | Self::ConsulServices { .. } => vec![Capability::Consul.into()],
+            Self::ConsulLeader | Self::ConsulServices { .. } => vec![Capability::Consul],
             _ => Vec::new(),
         }
     }

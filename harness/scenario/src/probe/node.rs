@@ -14,7 +14,6 @@ use super::look::{answer, done_if};
 use super::nodes::is_node_of;
 use super::{AnyProbe, Probe};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
-use crate::need::ClusterNeed;
 use crate::pick::AgentSelector;
 use crate::step::StepContext;
 
@@ -112,8 +111,8 @@ impl Probe for NodeStatusProbe {
         Vec::from_iter(self.on.job())
     }
 
-    fn needs(&self) -> Vec<ClusterNeed> {
-        vec![Capability::RealNomad.into()]
+    fn needs(&self) -> Vec<Capability> {
+        vec![Capability::RealNomad]
     }
 
     fn agents_mut(&mut self) -> Option<&mut AgentSelector> {

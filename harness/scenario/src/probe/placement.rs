@@ -15,7 +15,6 @@ use super::nodes::is_node_of;
 use super::{AnyProbe, Probe};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::lists::quoted;
-use crate::need::ClusterNeed;
 use crate::pick::AgentSelector;
 use crate::step::{StepContext, fresh};
 
@@ -107,8 +106,8 @@ impl Probe for Placement {
             .collect()
     }
 
-    fn needs(&self) -> Vec<ClusterNeed> {
-        vec![Capability::RealNomad.into()]
+    fn needs(&self) -> Vec<Capability> {
+        vec![Capability::RealNomad]
     }
 
     fn job_mut(&mut self) -> Option<&mut String> {

@@ -6,7 +6,7 @@ use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::Target;
 use rehearse_nomad::timeline::TimelineRecorder;
 
-use crate::fault::AnyFault;
+use crate::fault::Fault;
 use crate::pick::AgentSelector;
 use crate::step::journal::{RunChange, RunJournal};
 use crate::step::{ActiveFaults, StepContext, StepError, inject_and_check};
@@ -17,7 +17,7 @@ use crate::step::{ActiveFaults, StepContext, StepError, inject_and_check};
 /// If no agent can be chosen, or the fault has no effect. What was changed until then is in the journal.
 pub async fn inject_and_keep(
     target: &dyn Target,
-    fault: AnyFault,
+    fault: Fault,
     on: &AgentSelector,
 ) -> Result<Vec<AgentName>, StepError> {
     let journal = target

@@ -20,7 +20,7 @@ pub(super) fn read_states<'t>(
     target: &'t dyn Target,
     scenario: &Scenario,
 ) -> BoxFuture<'t, States> {
-    let injects = !scenario.all_needs().is_empty();
+    let injects = !scenario.needs().is_empty();
     let names = crate::fault::agents_where(target, |_| injects);
     async move { read_agent_states(target, &names).await }.boxed()
 }

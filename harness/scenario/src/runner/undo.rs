@@ -10,7 +10,7 @@ use rehearse_nomad::target::Target;
 use serde_json::Value;
 
 use super::{fitness, jobs};
-use crate::fault::AnyFault;
+use crate::fault::Fault;
 use crate::guard::{self, JobOwnership, LiveRunGuard};
 use crate::step::inputs::StepInputs;
 use crate::step::journal::{JournalChange, RunChange, RunEntry, RunJournal};
@@ -31,7 +31,7 @@ impl UndoScope<'_> {
             (Self::All, _) => true,
             // Changes that were made through Nomad's API need a leader.
             (Self::ToStart(agents), RunChange::Inject { fault, agent }) => {
-                !fault.needs().is_empty() && agents.contains(agent)
+                fault.needs().is_some() && agents.contains(agent)
             }
             (Self::ToStart(_), _) => false,
         }
@@ -66,7 +66,7 @@ pub async fn undo_leftovers(
 /// If the journal cannot be read.
 pub fn machine_faults_by_hand(
     target: &dyn Target,
-) -> Result<Vec<(AnyFault, AgentName)>, JournalError> {
+) -> Result<Vec<(Fault, AgentName)>, JournalError> {
     let Some(path) = target.journal() else {
         return Ok(Vec::new());
     };
@@ -92,7 +92,7 @@ pub fn machine_faults_by_hand(
 pub async fn undo_except(
     target: &dyn Target,
     extent: UndoScope<'_>,
-    kept: &[(AnyFault, AgentName)],
+    kept: &[(Fault, AgentName)],
 ) -> Result<UndoOutcome, JournalError> {
     let Some(path) = target.journal() else {
         return Ok(UndoOutcome::default());

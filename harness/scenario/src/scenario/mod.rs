@@ -29,7 +29,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::step::{ExactCluster, Step, all_steps};
 
-pub use crate::need::ClusterNeed;
 pub use duration::{parse as duration, parse_or_seconds as duration_or_seconds};
 pub use format::format;
 pub use incident::{OUTAGES, RealIncident};
@@ -128,17 +127,6 @@ impl Scenario {
         of_steps.chain(own).chain(further).collect()
     }
 
-    /// Like [`Scenario::needs`], with what [`Capability`] has no variant for.
-    pub fn all_needs(&self) -> Vec<ClusterNeed> {
-        let mut all: Vec<ClusterNeed> = self.needs().into_iter().map(ClusterNeed::from).collect();
-        for need in self.steps.iter().flat_map(Step::all_needs) {
-            if all.iter().all(|other| other.word() != need.word()) {
-                all.push(need);
-            }
-        }
-        all
-    }
-
     /// Returns what its step `cluster` asks for.
     pub fn exact_cluster(&self) -> ExactCluster {
         match self.steps.first() {
@@ -208,8 +196,7 @@ impl Scenario {
 
     /// Returns why the scenario cannot run on a target; `None` if it can.
     pub fn missing_on(&self, target: &dyn Target) -> Option<String> {
-        let mut absent = self.all_needs();
-        absent.retain(|need| !need.is_met_by(target));
+        let absent = &self.needs() - target.capabilities();
         if !absent.is_empty() {
             let how_to_enable = absent.iter().find_map(|need| need.how_to_enable());
             return Some(format!(

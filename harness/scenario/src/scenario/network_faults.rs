@@ -4,7 +4,7 @@ use rehearse_nomad::spec::Role;
 
 use super::ScenarioProblem;
 use super::reader::{Reader, Span};
-use crate::fault::AnyFault;
+use crate::fault::Fault;
 use crate::pick::{AgentSelector, has_role};
 
 /// The agents of a step. For `last` and `each`, it is the choice that they repeat.
@@ -20,7 +20,7 @@ pub(super) struct Chosen {
 
 /// A network fault that is not healed yet, on the agents of one role.
 pub(super) struct NetworkFault {
-    fault: AnyFault,
+    fault: Fault,
     /// Counted from 1, among all faults.
     number: usize,
     role: Role,
@@ -57,7 +57,7 @@ impl Reader<'_> {
     }
 
     /// Records the fault of an `inject` that was just parsed.
-    pub(super) fn add_network_fault(&mut self, fault: AnyFault, place: Span) {
+    pub(super) fn add_network_fault(&mut self, fault: Fault, place: Span) {
         let Some(on) = self.last.clone() else { return };
         if let Some(first) = self
             .network_faults
@@ -103,7 +103,7 @@ impl Reader<'_> {
         }
     }
 
-    fn warn_of_second(&mut self, first: AnyFault, place: Span) {
+    fn warn_of_second(&mut self, first: Fault, place: Span) {
         let message = format!(
             "an agent of this step may still have the network fault `{first}`, and a second one makes the run inconclusive: `heal` it first"
         );
@@ -111,7 +111,7 @@ impl Reader<'_> {
             .push(ScenarioProblem::at(self.file, self.text, place, message));
     }
 
-    pub(super) fn heal_network_fault(&mut self, fault: AnyFault, of: Option<Role>) {
+    pub(super) fn heal_network_fault(&mut self, fault: Fault, of: Option<Role>) {
         self.network_faults
             .retain(|active| active.fault != fault || of.is_some_and(|role| role != active.role));
     }

@@ -15,7 +15,7 @@ use super::ScenarioVariable;
 use super::job_file::JobFacts;
 use super::network_faults::{Chosen, NetworkFault};
 use super::problem::ScenarioProblem;
-use crate::fault::AnyFault;
+use crate::fault::Fault;
 
 /// A position in the text.
 pub(super) type Span = Option<Range<usize>>;
@@ -53,9 +53,9 @@ pub(super) struct Reader<'a> {
     /// The running workloads, and the measurements that they provide when they are stopped.
     pub(super) running: Vec<Started>,
     /// The faults injected so far.
-    pub(super) injected: Vec<AnyFault>,
+    pub(super) injected: Vec<Fault>,
     /// A fault that all servers currently have, and that prevents them from answering.
-    pub(super) silenced_by: Option<AnyFault>,
+    pub(super) silenced_by: Option<Fault>,
     /// The names of the values that were saved so far, and whether the current step may use them.
     pub(super) saved: (BTreeSet<String>, bool),
     /// Whether there was a step so far.

@@ -3,7 +3,7 @@
 use rehearse_nomad::target::Capability;
 
 use super::library;
-use crate::fault::AnyFault;
+use crate::fault::Fault;
 use crate::grammar::{ArgumentPresence, ArgumentSyntax};
 use crate::pick::PICKS;
 use crate::probe::probe_words;
@@ -130,7 +130,7 @@ pub fn reference() -> String {
     let jobs = library::job_names().map(|name| format!("builtin.{name}"));
     text.push_str(&format!("{}\n\n", quoted_list(jobs)));
     text.push_str("## Capabilities\n\n");
-    let words = Capability::all().map(|capability| capability.word());
+    let words = Capability::ALL.iter().map(|capability| capability.word());
     text.push_str(&format!("{}\n", quoted_list(words)));
     text
 }
@@ -212,11 +212,11 @@ fn write_probes(text: &mut String) {
 fn write_faults(text: &mut String) {
     text.push_str("## Faults\n\nWhat `inject` can do, and `heal` undoes. A cluster or machine without the capability skips the scenario.\n\n");
     text.push_str("| Fault | What it does | Capability |\n|---|---|---|\n");
-    for fault in AnyFault::all() {
+    for fault in Fault::all() {
         text.push_str(&format!(
             "| `{}` | {} | {} |\n",
             fault.name(),
-            cell(fault.0.about),
+            cell(fault.about()),
             quoted_list(fault.needs().iter().map(|need| need.word()))
         ));
     }

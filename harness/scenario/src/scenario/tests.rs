@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use super::*;
-use crate::fault::{AnyFault, Fault};
+use crate::fault::Fault;
 use crate::grammar::{ArgumentSyntax, ArgumentType};
 use crate::pick::PICKS;
 use crate::probe::probe_words;
@@ -173,7 +173,7 @@ fn every_word_is_documented_and_every_example_is_valid() {
         .map(|word| word.name)
         .chain(WORKLOADS.iter().map(|word| word.name))
         .chain(PICKS.iter().map(|word| word.name))
-        .chain(AnyFault::all().map(AnyFault::name));
+        .chain(Fault::all().map(Fault::name));
     for name in names {
         assert!(reference.contains(&format!("`{name}")), "{name}");
     }
@@ -219,11 +219,11 @@ fn every_probe_workload_fault_and_pick_can_be_parsed() {
         let steps = format!("start \"{}\" {{\n{args}}}\nstop {{}}", word.name);
         with_steps(&steps).unwrap_or_else(|error| panic!("{}: {error}", word.name));
     }
-    for fault in AnyFault::all() {
-        let on = match fault.released() {
-            Some(Fault::WrongGossipKey) => "any(server)",
-            Some(Fault::RestartEngine) => "everyone",
-            Some(Fault::Seal) => "vault",
+    for fault in Fault::all() {
+        let on = match fault {
+            Fault::WrongGossipKey => "any(server)",
+            Fault::RestartEngine => "everyone",
+            Fault::Seal => "vault",
             _ => "any(client)",
         };
         let steps = format!("inject \"{fault}\" {{\non = {on}\n}}\nheal \"{fault}\" {{}}");

@@ -12,13 +12,13 @@ use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::spec::AgentName;
 
 use super::evidence::Unchecked;
-use crate::fault::{AgentChange, AnyFault, Fault};
+use crate::fault::{AgentChange, Fault};
 use crate::mutex::lock;
 
 /// A fault on an agent.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct ActiveFault {
-    pub fault: AnyFault,
+    pub fault: Fault,
     pub agent: AgentName,
 }
 
@@ -54,7 +54,7 @@ pub struct ActiveFaults {
 
 impl ActiveFaults {
     /// Records a fault that is about to be injected.
-    pub(crate) fn add(&self, fault: AnyFault, agent: &AgentName) {
+    pub(crate) fn add(&self, fault: Fault, agent: &AgentName) {
         let agent = agent.clone();
         lock(&self.ever_affected).insert(agent.clone());
         lock(&self.change_began).insert(agent.clone(), Instant::now());
@@ -107,12 +107,7 @@ impl ActiveFaults {
 
     /// Returns whether a step has killed, stopped, frozen or removed an agent.
     pub(crate) fn is_halted(&self, agent: &AgentName) -> bool {
-        let halts = |fault: AnyFault| {
-            matches!(
-                fault.released(),
-                Some(Fault::Kill | Fault::Stop | Fault::Pause)
-            )
-        };
+        let halts = |fault: Fault| matches!(fault, Fault::Kill | Fault::Stop | Fault::Pause);
         self.agents_with(halts).contains(agent) || lock(&self.removed).contains(agent)
     }
 
@@ -217,7 +212,7 @@ impl ActiveFaults {
     }
 
     /// Returns the agents with an active fault that matches.
-    pub(crate) fn agents_with(&self, matches: impl Fn(AnyFault) -> bool) -> BTreeSet<AgentName> {
+    pub(crate) fn agents_with(&self, matches: impl Fn(Fault) -> bool) -> BTreeSet<AgentName> {
         let entries = lock(&self.entries);
         let matching = entries.iter().filter(|entry| matches(entry.fault));
         matching.map(|entry| entry.agent.clone()).collect()
@@ -240,7 +235,7 @@ impl ActiveFaults {
 
     /// Returns the agents whose process may not be running because of a fault.
     pub fn may_be_down(&self) -> BTreeSet<AgentName> {
-        &self.agents_with(|fault| fault.0.takes_down) | &self.removed()
+        &self.agents_with(Fault::takes_down) | &self.removed()
     }
 }
 
@@ -257,13 +252,13 @@ mod tests {
             names(&["west-server-1", "west-client-1"]),
         );
         let active_faults = ActiveFaults::default();
-        active_faults.add(Fault::Partition.into(), &name("west-server-1"));
+        active_faults.add(Fault::Partition, &name("west-server-1"));
         assert_eq!(
             active_faults.touched_of(&west),
             names(&["west-server-1"]),
             "half of it is cut off"
         );
-        active_faults.add(Fault::Partition.into(), &name("west-client-1"));
+        active_faults.add(Fault::Partition, &name("west-client-1"));
         assert_eq!(active_faults.touched_of(&west), BTreeSet::new());
         assert_eq!(active_faults.touched_of(&east), BTreeSet::new());
         assert_eq!(
@@ -271,7 +266,7 @@ mod tests {
             west,
             "what is done to it is not forgotten"
         );
-        active_faults.add(Fault::Kill.into(), &name("west-server-1"));
+        active_faults.add(Fault::Kill, &name("west-server-1"));
         assert_eq!(active_faults.touched_of(&west), names(&["west-server-1"]));
     }
 }

@@ -1,13 +1,11 @@
 //! Carries new words of the language in a [`Step`], which is released and cannot get variants. They travel in a private
 //! field of [`Step::Cluster`]. So ask a step with these methods: a `match` on its variant misses them.
 
-use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::Capability;
 
 use super::table::Entry;
 use super::{AddedStep, ExactCluster, Step};
-use crate::fault::AnyFault;
-use crate::need::ClusterNeed;
+use crate::fault::Fault;
 use crate::pick::AgentSelector;
 
 impl Step {
@@ -32,46 +30,25 @@ impl Step {
         }
     }
 
-    pub(super) fn inject(fault: AnyFault, on: AgentSelector) -> Self {
-        match fault.released() {
-            Some(fault) => Self::Inject { fault, on },
-            None => Self::carrying(AddedStep::Inject { fault, on }),
-        }
-    }
-
-    pub(crate) fn heal(fault: AnyFault, of: Option<Role>) -> Self {
-        match fault.released() {
-            Some(fault) => Self::Heal { fault, of },
-            None => Self::carrying(AddedStep::Heal { fault, of }),
-        }
-    }
-
     /// Returns the fault of a step `inject`.
-    pub fn injected(&self) -> Option<AnyFault> {
-        match (self.plain(), self.plain().carried()) {
-            (Self::Inject { fault, .. }, _) => Some((*fault).into()),
-            (_, Some(AddedStep::Inject { fault, .. })) => Some(*fault),
+    pub fn injected(&self) -> Option<Fault> {
+        match self.plain() {
+            Self::Inject { fault, .. } => Some(*fault),
             _ => None,
         }
     }
 
     /// Returns the fault of a step `heal`.
-    pub(crate) fn healed(&self) -> Option<AnyFault> {
-        match (self, self.carried()) {
-            (Self::Heal { fault, .. }, _) => Some((*fault).into()),
-            (_, Some(AddedStep::Heal { fault, .. })) => Some(*fault),
+    pub(crate) fn healed(&self) -> Option<Fault> {
+        match self {
+            Self::Heal { fault, .. } => Some(*fault),
             _ => None,
         }
     }
 
     /// Returns the capabilities that the step needs.
     pub fn needs(&self) -> Vec<Capability> {
-        let all = self.all_needs().into_iter();
-        all.filter_map(ClusterNeed::released).collect()
-    }
-
-    pub(crate) fn all_needs(&self) -> Vec<ClusterNeed> {
-        let of_inner = self.inner().iter().flat_map(Self::all_needs);
+        let of_inner = self.inner().iter().flat_map(Self::needs);
         of_inner.chain(self.entry().own_needs()).collect()
     }
 

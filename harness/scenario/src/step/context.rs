@@ -24,7 +24,7 @@ use super::jobs::{Registered, RunJob};
 use super::journal::RunJournal;
 use super::slowdown::LoadHistory;
 use super::{ActiveFault, ActiveFaults, StepError, StepOptions, measure_in};
-use crate::fault::{AgentChange, AnyFault, Fault};
+use crate::fault::{AgentChange, Fault};
 use crate::guard::LiveRunGuard;
 use crate::job::JobName;
 use crate::mutex::lock;
@@ -202,7 +202,7 @@ impl<'t> StepContext<'t> {
     /// Records a fault for all these agents. On a live cluster, it fails unless the fault may be injected now.
     pub(super) async fn record_faults(
         &self,
-        fault: AnyFault,
+        fault: Fault,
         agents: &[AgentName],
     ) -> Result<(), StepError> {
         if let Some(guard) = self.guard() {
@@ -226,7 +226,7 @@ impl<'t> StepContext<'t> {
     /// Records a fault that is about to be injected. In the timeline it is called `word`.
     pub(super) async fn record_fault(
         &self,
-        fault: AnyFault,
+        fault: Fault,
         agent: &AgentName,
         word: &str,
     ) -> Result<(), JournalError> {
@@ -258,7 +258,7 @@ impl<'t> StepContext<'t> {
     /// Marks a fault as healed.
     pub(super) fn mark_healed(&self, healed: &ActiveFault) {
         self.ledger.remove(healed);
-        if healed.fault.0.takes_down {
+        if healed.fault.takes_down() {
             self.ledger.record_start(&healed.agent);
         }
         // A server may have answered heartbeats while it was being stopped.
@@ -272,7 +272,7 @@ impl<'t> StepContext<'t> {
 
     /// Marks a restart as healed, because the agent has started.
     pub(super) fn mark_restarted(&self, agent: &AgentName) {
-        let (fault, agent) = (Fault::Restart.into(), agent.clone());
+        let (fault, agent) = (Fault::Restart, agent.clone());
         self.mark_healed(&ActiveFault { fault, agent });
     }
 
@@ -343,7 +343,7 @@ impl<'t> StepContext<'t> {
     /// Returns the clients with an active fault that can keep their reports from the servers.
     pub(crate) fn clients_out_of_contact(&self) -> BTreeSet<AgentName> {
         let faulty = self.untouched().left_out();
-        let mut names = self.ledger.agents_with(AnyFault::can_end_contact);
+        let mut names = self.ledger.agents_with(Fault::can_end_contact);
         names.retain(|name| faulty.clients().any(|client| client.info.name == *name));
         names
     }

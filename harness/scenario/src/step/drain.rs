@@ -91,9 +91,9 @@ pub(super) async fn run(
     spec: &DrainSpec,
 ) -> Result<String, StepError> {
     let picked = context.pick(on).await?;
-    context.record_faults(Fault::Drain.into(), &picked).await?;
+    context.record_faults(Fault::Drain, &picked).await?;
     let drained = join_all(picked.iter().map(|agent| async move {
-        let unchecked = Unchecked::before(context, Fault::Drain.into(), agent).await;
+        let unchecked = Unchecked::before(context, Fault::Drain, agent).await;
         fault::drain(context.target, agent, spec).await?;
         let recorder = &context.recorder;
         recorder.record(

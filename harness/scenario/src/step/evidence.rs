@@ -6,7 +6,7 @@ use rehearse_nomad::poll::{PollOutcome, eventually};
 use rehearse_nomad::spec::AgentName;
 
 use super::{ActiveFault, StepContext, StepError};
-use crate::fault::{AnyFault, Fault};
+use crate::fault::Fault;
 
 /// How long an effect may take to show. Some faults restart the agent, which must answer first.
 const SHOWS_WITHIN: Duration = Duration::from_secs(15);
@@ -16,7 +16,7 @@ const LOOK_AGAIN: Duration = Duration::from_millis(200);
 #[derive(Clone, Debug)]
 pub(super) struct Unchecked {
     pub injection: ActiveFault,
-    /// [`AnyFault::changed_state`] from before the injection.
+    /// [`Fault::changed_state`] from before the injection.
     before: Option<String>,
 }
 
@@ -24,7 +24,7 @@ impl Unchecked {
     /// Records the state before a fault is injected. Returns `None` if the injection itself checks the effect.
     pub(super) async fn before(
         context: &StepContext<'_>,
-        fault: AnyFault,
+        fault: Fault,
         agent: &AgentName,
     ) -> Option<Self> {
         if let Some(packets) = fault.dropped_packets(context.target, agent).await {
@@ -65,8 +65,8 @@ impl Unchecked {
         }
         let within = context.inputs.effect_within.unwrap_or(SHOWS_WITHIN);
         let seen = eventually(context.allowed(within), LOOK_AGAIN, "an effect", look).await;
-        seen.map_err(|_| match fault.released() {
-            Some(Fault::Ec2Away) => {
+        seen.map_err(|_| match fault {
+            Fault::Ec2Away => {
                 format!("`{agent}` never asked the simulated EC2 API, so `{fault}` had no effect")
             }
             _ => format!("`{fault}` had no effect on `{agent}` that could be seen"),

@@ -7,7 +7,7 @@ use rehearse_nomad::target::ControlError;
 use rehearse_nomad::timeline::TimelineEventKind;
 
 use super::{ActiveFault, BlockLabelKind, Step, StepContext, StepError, StepSyntax};
-use crate::fault::{AgentChange, AnyFault, Fault, failure};
+use crate::fault::{AgentChange, Fault, failure};
 use crate::grammar::{ArgumentSyntax, ArgumentType};
 use crate::pick;
 
@@ -21,13 +21,16 @@ pub(super) const FORM: StepSyntax = StepSyntax {
         "only for agents of this role",
     )],
     example: r#"heal "kill" {}"#,
-    build: |statement| Step::heal(statement.fault(), pick::role(&statement.args, "of")),
+    build: |statement| Step::Heal {
+        fault: statement.fault(),
+        of: pick::role(&statement.args, "of"),
+    },
     ..StepSyntax::USUAL
 };
 
 pub(super) async fn run(
     context: &StepContext<'_>,
-    fault: AnyFault,
+    fault: Fault,
     of: Option<Role>,
 ) -> Result<String, StepError> {
     let (mut healed, mut agents) = (Vec::new(), Vec::new());
@@ -93,7 +96,7 @@ async fn heal(
     {
         context.target.record_drain(agent, false).await?;
     } else {
-        (fault.0.heal)(context.target, agent).await?;
+        fault.heal(context.target, agent).await?;
     }
     let cause = format!("healing `{fault}`");
     context

@@ -10,7 +10,7 @@ use rehearse_nomad::timeline::TimelineEventKind;
 use super::evidence::{self, Unchecked};
 use super::options::{self, with_options};
 use super::{BlockLabelKind, Step, StepContext, StepError, StepSyntax};
-use crate::fault::{AnyFault, Fault};
+use crate::fault::Fault;
 use crate::grammar::{ArgumentSyntax, ArgumentType};
 use crate::lists::quoted;
 use crate::pick::AgentSelector;
@@ -40,14 +40,14 @@ pub(super) const FORM: StepSyntax = StepSyntax {
             statement.fault(),
             AgentSelector::of(statement.args.word("on")),
         );
-        with_options(Step::inject(fault, on), &statement.args)
+        with_options(Step::Inject { fault, on }, &statement.args)
     },
     ..StepSyntax::USUAL
 };
 
 pub(super) async fn run(
     context: &StepContext<'_>,
-    fault: AnyFault,
+    fault: Fault,
     on: &AgentSelector,
 ) -> Result<String, StepError> {
     let picked = context.pick_for_fault(on).await?;
@@ -57,7 +57,7 @@ pub(super) async fn run(
 /// Injects a fault that stays, and checks its effect at once. Returns the agents.
 pub(crate) async fn inject_and_check(
     context: &StepContext<'_>,
-    fault: AnyFault,
+    fault: Fault,
     on: &AgentSelector,
 ) -> Result<Vec<AgentName>, StepError> {
     let picked = context.pick_for_fault(on).await?;
@@ -87,7 +87,7 @@ pub(crate) async fn inject_and_check(
 /// Injects a fault into these agents.
 pub(super) async fn inject_into(
     context: &StepContext<'_>,
-    fault: AnyFault,
+    fault: Fault,
     picked: &[AgentName],
 ) -> Result<String, StepError> {
     if let Some(why) = picked
@@ -113,9 +113,9 @@ pub(super) async fn inject_into(
     let (target, recorder) = (context.target, &context.recorder);
     let injections = join_all(picked.iter().map(|agent| async move {
         let mut unchecked = Unchecked::before(context, fault, agent).await;
-        match fault.released() {
-            Some(Fault::Stop) => options::stop(context, agent).await?,
-            Some(Fault::Restart) => {
+        match fault {
+            Fault::Stop => options::stop(context, agent).await?,
+            Fault::Restart => {
                 if target.is_live() && target.capabilities().contains(&Capability::KeepTasks) {
                     // EC2 needs minutes to stop and start a machine, and its node would be down by then.
                     target
@@ -130,7 +130,7 @@ pub(super) async fn inject_into(
                 }
                 target.start(agent).await?;
             }
-            _ => (fault.0.inject)(target, agent, picked).await?,
+            _ => fault.inject(target, agent, picked).await?,
         }
         // It may have had contact until now. After a restart, it has new contact.
         if fault.can_end_contact() && fault != Fault::Restart {
@@ -150,8 +150,8 @@ pub(super) async fn inject_into(
 }
 
 /// Returns whether this fault separates a running leader from most servers.
-async fn cuts_off_leader(context: &StepContext<'_>, fault: AnyFault, picked: &[AgentName]) -> bool {
-    if !fault.is_of_network() && !fault.is_one_of(&[Fault::Pause, Fault::Starve]) {
+async fn cuts_off_leader(context: &StepContext<'_>, fault: Fault, picked: &[AgentName]) -> bool {
+    if !fault.is_of_network() && !matches!(fault, Fault::Pause | Fault::Starve) {
         return false;
     }
     let working = context.untouched();

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::{ActiveFault, JobToRemove, RunJob};
-use crate::fault::{AnyFault, Fault};
+use crate::fault::Fault;
 use crate::mutex::lock;
 
 /// A change that a run made, as its journal records it.
@@ -51,7 +51,7 @@ pub enum JournalChange {
 #[serde(rename_all = "kebab-case", tag = "did")]
 pub enum RunChange {
     /// It injected a fault.
-    Inject { fault: AnyFault, agent: AgentName },
+    Inject { fault: Fault, agent: AgentName },
     /// It registered a job outside of the run's namespace.
     SubmitTo {
         namespace: String,

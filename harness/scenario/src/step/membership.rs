@@ -133,7 +133,7 @@ pub(super) async fn remove(
             )));
         }
     }
-    let (names, fault) = (quoted(&picked), Fault::Stop.into());
+    let (names, fault) = (quoted(&picked), Fault::Stop);
     context.record_permanent_change("a server was removed");
     inject::inject_into(context, fault, &picked).await?;
     for agent in picked {

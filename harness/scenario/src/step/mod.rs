@@ -93,8 +93,7 @@ use serde::{Deserialize, Serialize};
 
 use self::expect::When;
 use self::table::steps;
-use crate::fault::{AnyFault, Fault};
-use crate::need::ClusterNeed;
+use crate::fault::Fault;
 use crate::pick::AgentSelector;
 use crate::probe::{AnyProbe, Condition, Probe};
 use crate::workload::{HttpLoad, Workload};
@@ -248,7 +247,7 @@ steps! {
     interruptible: false,
     disturbs: true,
     agents: *on,
-    does: inject::run(context, (*fault).into(), on).await,
+    does: inject::run(context, *fault, on).await,
     says: write!(f, "{fault} {on}");
 
     /// Heals the active faults of one kind.
@@ -260,7 +259,7 @@ steps! {
     } as heal::FORM,
     interruptible: false,
     disturbs: true,
-    does: heal::run(context, (*fault).into(), *of).await,
+    does: heal::run(context, *fault, *of).await,
     says: match of {
         None => write!(f, "heal {fault}"),
         Some(role) => write!(f, "heal {fault} of {role}s"),
@@ -683,7 +682,7 @@ steps! {
         /// The step.
         inner: Box<Step>,
     },
-    needs: inner.all_needs().into_iter().chain(options.keep_tasks.then_some(Capability::KeepTasks.into())),
+    needs: inner.needs().into_iter().chain(options.keep_tasks.then_some(Capability::KeepTasks)),
     does: options.excuse(context, Box::pin(inner.run(&context.with_options(*options), place)).await),
     says: write!(f, "{inner}{options}");
 
@@ -691,31 +690,6 @@ steps! {
         /// A step that [`Step`] has no variant for. [`Step::carrying`] makes it one.
         enum AddedStep
     ]
-
-    /// `inject` with an added fault.
-    Inject {
-        fault: AnyFault,
-        on: AgentSelector,
-    },
-    needs: fault.needs().iter().copied().chain(on.needs().map(ClusterNeed::from)),
-    interruptible: false,
-    disturbs: true,
-    agents: *on,
-    does: inject::run(context, *fault, on).await,
-    says: write!(f, "{fault} {on}");
-
-    /// `heal` with an added fault.
-    Heal {
-        fault: AnyFault,
-        of: Option<Role>,
-    },
-    interruptible: false,
-    disturbs: true,
-    does: heal::run(context, *fault, *of).await,
-    says: match of {
-        None => write!(f, "heal {fault}"),
-        Some(role) => write!(f, "heal {fault} of {role}s"),
-    };
 
     /// `expect` with an added probe.
     Expect {

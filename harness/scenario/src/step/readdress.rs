@@ -73,7 +73,7 @@ pub(super) async fn while_stopped(
     for agent in agents {
         // If this fails half-way, it is healed like a restart: by starting the agent.
         context
-            .record_fault(Fault::Restart.into(), agent, timeline_name)
+            .record_fault(Fault::Restart, agent, timeline_name)
             .await?;
     }
     for outcome in join_all(

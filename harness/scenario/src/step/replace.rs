@@ -37,7 +37,7 @@ pub(super) async fn run(
     let replaced = async {
         for server in &picked {
             context.target.wipe(server).await?;
-            let wipe = AgentChange::Inject(Fault::Wipe.into());
+            let wipe = AgentChange::Inject(Fault::Wipe);
             context.ledger.end_faults(server, wipe, "`replace`");
         }
         Ok(context.target.readdress(&picked, true).await?)

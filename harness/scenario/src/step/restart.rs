@@ -30,7 +30,7 @@ pub(super) async fn run(
     on: &AgentSelector,
 ) -> Result<String, StepError> {
     let picked = context.pick_for_fault(on).await?;
-    let seen = inject::inject_into(context, Fault::Restart.into(), &picked).await?;
+    let seen = inject::inject_into(context, Fault::Restart, &picked).await?;
     for agent in &picked {
         context.mark_restarted(agent);
     }

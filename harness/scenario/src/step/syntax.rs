@@ -2,7 +2,7 @@
 //! arguments of the step and its label.
 
 use super::Step;
-use crate::fault::{AnyFault, Fault};
+use crate::fault::Fault;
 use crate::grammar::{ArgumentSyntax, KeywordArguments};
 use crate::probe::{ADDED_PROBES, AnyProbe, Condition};
 use crate::workload::Workload;
@@ -97,7 +97,7 @@ pub struct ParsedStepBlock {
 
 macro_rules! objects {
     ($($get:ident, $variant:ident, $of:ty;)*) => {$(
-        pub(super) fn $get(&self) -> $of {
+        pub(crate) fn $get(&self) -> $of {
             match &self.object {
                 Some(BlockLabel::$variant(value)) => value.clone(),
                 other => panic!("the reader rules out {other:?} here"),
@@ -107,15 +107,8 @@ macro_rules! objects {
 }
 
 impl ParsedStepBlock {
-    /// The key of the label in `args`. [`BlockLabel`] cannot hold an added fault or probe.
+    /// The key of the label in `args`. [`BlockLabel`] cannot hold an added probe.
     pub(crate) const LABEL: &str = "(label)";
-
-    pub(crate) fn fault(&self) -> AnyFault {
-        if let Some(BlockLabel::Fault(fault)) = self.object {
-            return fault.into();
-        }
-        AnyFault::named(&self.args.text(Self::LABEL)).expect("the reader has found it")
-    }
 
     pub(crate) fn probe(&self) -> AnyProbe {
         if let Some(BlockLabel::Probe(condition)) = &self.object {
@@ -127,6 +120,7 @@ impl ParsedStepBlock {
     }
 
     objects! {
+        fault, Fault, Fault;
         workload, Workload, Workload;
         measure, Measure, String;
         region, Region, String;

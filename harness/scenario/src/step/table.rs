@@ -1,11 +1,12 @@
 //! The macro for the tables of steps in `mod.rs`.
 
-use crate::need::ClusterNeed;
+use rehearse_nomad::target::Capability;
+
 use crate::pick::AgentSelector;
 
 /// What a table says about a step, without the steps inside it.
 pub(super) trait Entry {
-    fn own_needs(&self) -> Vec<ClusterNeed>;
+    fn own_needs(&self) -> Vec<Capability>;
     fn own_jobs(&self) -> Vec<String>;
     fn own_agents(&mut self) -> Option<&mut AgentSelector>;
     fn is_disturbing(&self) -> bool;
@@ -15,7 +16,7 @@ pub(super) trait Entry {
 /// Generates an enum from each table. An entry has the step's data, its syntax in scripts if it has its own
 /// (`as`), and:
 ///
-/// - `needs`, optional: what the cluster must have, as values of `Capability` or of `ClusterNeed`.
+/// - `needs`, optional: what the cluster must have.
 /// - `interruptible: false`, optional: a fault that was injected half-way could not be healed, and steps that contain
 ///   others stop by themselves.
 /// - `disturbs: true`, optional: the step disturbs the cluster, so it can be the reason why a scenario fails.
@@ -69,10 +70,10 @@ macro_rules! steps {
 
         #[allow(unused_variables, reason = "each part of an entry uses only some fields")]
         impl table::Entry for $table {
-            fn own_needs(&self) -> Vec<ClusterNeed> {
+            fn own_needs(&self) -> Vec<Capability> {
                 let mut needs = Vec::new();
                 match self {
-                    $(Self::$name $({ $($field,)+ })? $(($whole))? => { $(needs.extend($needs.into_iter().map(ClusterNeed::from));)? })+
+                    $(Self::$name $({ $($field,)+ })? $(($whole))? => { $(needs.extend($needs);)? })+
                 }
                 needs
             }

@@ -10,7 +10,7 @@ use rehearse_nomad::timeline::TimelineEventKind;
 
 use super::options::{self, KEEP_TASKS, STOP_WITHIN, with_options};
 use super::{AddedStep, Step, StepContext, StepError, StepSyntax};
-use crate::fault::{AnyFault, Fault};
+use crate::fault::Fault;
 use crate::grammar::{ArgumentSyntax, ArgumentType};
 use crate::lists::quoted;
 use crate::pick::AgentSelector;
@@ -100,9 +100,7 @@ async fn start_as(
             .ledger
             .record_change(agent, &format!("its change to version {version}"));
         // If this fails half-way, it is healed like a restart: by starting the agent.
-        context
-            .record_fault(Fault::Restart.into(), agent, word)
-            .await?;
+        context.record_fault(Fault::Restart, agent, word).await?;
     }
     let upgraded = join_all(picked.iter().map(|agent| async move {
         let in_place = options::keeps_tasks(context, agent);
@@ -142,7 +140,7 @@ async fn start_as(
 fn can_register(context: &StepContext<'_>, agent: &AgentName) -> bool {
     !context
         .ledger
-        .agents_with(AnyFault::can_end_contact)
+        .agents_with(Fault::can_end_contact)
         .contains(agent)
 }
 

@@ -6,7 +6,7 @@ use rehearse_cluster::local::ClusterFolder;
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::Target;
-use rehearse_scenario::fault::AnyFault;
+use rehearse_scenario::fault::Fault;
 use rehearse_scenario::runner::{self, UndoScope};
 use rehearse_scenario::step::journal::{JournalChange, RunChange, left_by_dead_runs};
 
@@ -55,7 +55,7 @@ pub fn list(left: &[RunChange]) -> String {
 pub async fn undo(
     cluster: &dyn Target,
     extent: UndoScope<'_>,
-    kept: &[(AnyFault, AgentName)],
+    kept: &[(Fault, AgentName)],
 ) -> Result<(), Failure> {
     let outcome = runner::undo_except(cluster, extent, kept).await?;
     if !outcome.undone.is_empty() {
@@ -84,7 +84,7 @@ mod tests {
     #[test]
     fn the_warning_names_the_killed_run_and_what_it_left() {
         let fault = RunChange::Inject {
-            fault: Fault::Isolate.into(),
+            fault: Fault::Isolate,
             agent: AgentName::new(Role::Server, 1),
         };
         let begin = RunChange::Other(JournalChange::Begin {

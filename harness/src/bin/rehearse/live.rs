@@ -341,7 +341,7 @@ fn skips(plans: &[PlannedRun]) -> Vec<String> {
 /// Returns a line about what a scenario would do.
 fn description(plan: &PlannedRun) -> String {
     let name = &plan.scenario.name;
-    let faults = Vec::from_iter(plan.scenario.all_needs().iter().map(|need| need.word()));
+    let faults = Vec::from_iter(plan.scenario.needs().iter().map(|need| need.word()));
     match &plan.skipped {
         Some(why) => format!("skip `{name}`: {why}"),
         None if faults.is_empty() => format!("run `{name}` (only through Nomad's API)"),

@@ -85,7 +85,7 @@ impl ScenarioRisk<'_> {
             if self.lever.is_some_and(LeverFault::is_by_ec2) {
                 continue;
             }
-            let needs = hit.fault.released().and_then(|fault| fault.needs());
+            let needs = hit.fault.needs();
             let for_tasks = hit.keeps_tasks.then_some(Capability::KeepTasks);
             for capability in needs.into_iter().chain(for_tasks) {
                 let mut agents = hit.on.among.iter();
@@ -208,12 +208,10 @@ impl ScenarioRisk<'_> {
             return lever == LeverFault::Stop;
         }
 
-        match hit.fault.released() {
-            Some(Fault::Stop) if hit.keeps_tasks && self.reach.agents.nodes.contains(agent) => {
-                false
-            }
-            Some(Fault::Stop) => self.abilities.stops_machine(agent),
-            Some(Fault::Restart) => !self.abilities.has_service(agent),
+        match hit.fault {
+            Fault::Stop if hit.keeps_tasks && self.reach.agents.nodes.contains(agent) => false,
+            Fault::Stop => self.abilities.stops_machine(agent),
+            Fault::Restart => !self.abilities.has_service(agent),
             _ => false,
         }
     }
@@ -240,23 +238,23 @@ impl ScenarioRisk<'_> {
         } else {
             "the service `nomad` on"
         };
-        match hit.fault.released() {
+        match hit.fault {
             _ if self.lever == Some(LeverFault::Reboot) => {
                 format!("reboots the machine of {agents}")
             }
             _ if self.lever == Some(LeverFault::Terminate) => {
                 format!("deletes the machine of {agents}, which cannot be undone")
             }
-            Some(Fault::Kill) => format!("kills the agent on {agents}"),
-            Some(Fault::Pause) => format!("freezes the agent on {agents}"),
-            Some(Fault::Stop) => format!("stops {part} {agents}"),
-            Some(Fault::Restart) => format!("restarts {part} {agents}"),
-            Some(Fault::Isolate | Fault::Partition) => {
+            Fault::Kill => format!("kills the agent on {agents}"),
+            Fault::Pause => format!("freezes the agent on {agents}"),
+            Fault::Stop => format!("stops {part} {agents}"),
+            Fault::Restart => format!("restarts {part} {agents}"),
+            Fault::Isolate | Fault::Partition => {
                 format!("blocks the way to the other machines on {agents}")
             }
-            Some(Fault::Detach) => format!("blocks the way to the servers on {agents}"),
-            Some(Fault::Drain) => format!("drains {agents}"),
-            Some(Fault::Ineligible) => format!("keeps new work away from {agents}"),
+            Fault::Detach => format!("blocks the way to the servers on {agents}"),
+            Fault::Drain => format!("drains {agents}"),
+            Fault::Ineligible => format!("keeps new work away from {agents}"),
             _ => format!("injects `{}` into {agents}", hit.fault),
         }
     }

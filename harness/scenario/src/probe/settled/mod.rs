@@ -39,7 +39,6 @@ use super::look::answer;
 use super::{AnyProbe, Probe};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::lists::first_few;
-use crate::need::ClusterNeed;
 use crate::plural::counted;
 use crate::step::{JobLifetime, StepContext, fresh};
 
@@ -326,8 +325,8 @@ impl Probe for SettledProbe {
         self.job.as_mut()
     }
 
-    fn needs(&self) -> Vec<ClusterNeed> {
-        vec![Capability::RealNomad.into()]
+    fn needs(&self) -> Vec<Capability> {
+        vec![Capability::RealNomad]
     }
 }
 
@@ -343,7 +342,7 @@ pub fn wait_until_whole<'a>(
         // Any agent may have been restarted, so each is entered once.
         for agent in target.agents() {
             let fault = crate::step::ActiveFault {
-                fault: crate::fault::Fault::Kill.into(),
+                fault: crate::fault::Fault::Kill,
                 agent: agent.name.clone(),
             };
             context.ledger.add(fault.fault, &fault.agent);

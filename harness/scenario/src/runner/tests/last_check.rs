@@ -196,7 +196,10 @@ async fn an_interrupted_fault_makes_a_run_inconclusive_unless_its_steps_are_over
     let report = run_last(&target, steps.clone(), PATIENCE).await;
     assert_eq!(report.verdict, Verdict::Passed, "{report:?}");
 
-    steps.push(Step::heal(Fault::Stop.into(), None));
+    steps.push(Step::Heal {
+        fault: Fault::Stop,
+        of: None,
+    });
     let target = with_defect(Some(AfterStart::LosesFault)).await;
     let report = run_last(&target, steps, PATIENCE).await;
     assert_eq!(report.verdict, Verdict::Inconclusive, "{report:?}");

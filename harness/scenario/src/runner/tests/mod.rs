@@ -431,7 +431,7 @@ async fn a_second_network_fault_on_an_agent_is_refused() {
 #[tokio::test(flavor = "multi_thread")]
 async fn only_heal_may_follow_a_step_that_has_ended_another_fault() {
     let target = fake(Defects::default()).await;
-    let heal = |fault: Fault| Step::heal(fault.into(), None);
+    let heal = |fault: Fault| Step::Heal { fault, of: None };
     let mut steps = vec![
         inject(Fault::Pause, 2),
         inject(Fault::Kill, 2),

@@ -260,13 +260,18 @@ impl Reader<'_> {
             self.add_problem(attribute.value.span(), message);
             return found;
         };
-        let words: Vec<_> = Capability::all()
+        let words: Vec<_> = Capability::ALL
+            .iter()
             .map(|capability| capability.word())
             .collect();
         for item in items {
             let value = self.evaluate(item).unwrap_or_default();
             let word = value.as_str().unwrap_or_default();
-            match Capability::all().find(|capability| capability.word() == word) {
+            match Capability::ALL
+                .iter()
+                .copied()
+                .find(|capability| capability.word() == word)
+            {
                 Some(capability) => drop(found.insert(capability)),
                 None => {
                     let hint = suggest(word, words.iter().map(String::as_str));

@@ -6,7 +6,7 @@ use rehearse_nomad::client::DEFAULT_NAMESPACE;
 use rehearse_nomad::spec::Role;
 use rehearse_nomad::spelling::suggest;
 
-use crate::fault::{AnyFault, Fault};
+use crate::fault::Fault;
 use crate::grammar::{ArgumentValue, Keyword, KeywordArguments};
 use crate::pick::{self, AgentSelector, has_role};
 use crate::probe::{PROBES, probe_words};
@@ -36,7 +36,7 @@ fn label_meaning(form: &StepSyntax) -> Option<&'static str> {
 
 /// Like [`suggest`]. The word may also be the label of a step.
 fn suggest_step(word: &str) -> String {
-    let step = if AnyFault::named(word).is_some() {
+    let step = if Fault::named(word).is_some() {
         format!("inject \"{word}\"")
     } else if probe_words().any(|probe| probe.name == word) {
         format!("expect \"{word}\"")
@@ -139,15 +139,15 @@ impl Reader<'_> {
                 Some((object, args))
             }
             BlockLabelKind::Fault => {
-                let Some(fault) = AnyFault::named(text) else {
-                    let hint = suggest(text, AnyFault::all().map(AnyFault::name));
+                let Some(fault) = Fault::named(text) else {
+                    let hint = suggest(text, Fault::all().map(Fault::name));
                     return self.refuse(place, format!("unknown fault `{text}`{hint}"));
                 };
-                if !fault.is_one_of(&[Fault::Stop, Fault::Restart]) {
+                if !matches!(fault, Fault::Stop | Fault::Restart) {
                     known.retain(|arg| !["within", "keep_tasks"].contains(&arg.name));
                 }
                 let args = self.parse_arguments(block, &known, Some(text));
-                Some((fault.released().map(BlockLabel::Fault), args))
+                Some((Some(BlockLabel::Fault(fault)), args))
             }
             BlockLabelKind::Measure => {
                 self.check_measure(text, place);
@@ -248,8 +248,8 @@ impl Reader<'_> {
                 self.check_fault_agents(fault, block, statement);
             }
             ("drain", _) => {
-                self.injected.push(Fault::Drain.into());
-                self.check_fault_agents(Fault::Drain.into(), block, statement);
+                self.injected.push(Fault::Drain);
+                self.check_fault_agents(Fault::Drain, block, statement);
                 if let Some(deadline) = block.body.get_attribute("deadline")
                     && statement.args.opt_flag("force") == Some(true)
                 {
@@ -338,8 +338,11 @@ impl Reader<'_> {
     }
 
     /// Returns whether no server answers after a step that injects this fault.
-    fn silences_all(&self, fault: AnyFault, statement: &ParsedStepBlock) -> bool {
-        let silent = fault.is_one_of(&[Fault::Kill, Fault::Stop, Fault::Pause, Fault::Wipe]);
+    fn silences_all(&self, fault: Fault, statement: &ParsedStepBlock) -> bool {
+        let silent = matches!(
+            fault,
+            Fault::Kill | Fault::Stop | Fault::Pause | Fault::Wipe
+        );
         let pick = statement.args.opt_word("on").map(AgentSelector::of);
         silent
             && match pick {
@@ -354,7 +357,7 @@ impl Reader<'_> {
             }
     }
 
-    fn check_fault_agents(&mut self, fault: AnyFault, block: &Block, statement: &ParsedStepBlock) {
+    fn check_fault_agents(&mut self, fault: Fault, block: &Block, statement: &ParsedStepBlock) {
         let (Some(on), Some(pick)) = (
             block.body.get_attribute("on"),
             statement.args.opt_word("on").map(AgentSelector::of),
@@ -375,7 +378,7 @@ impl Reader<'_> {
             let message = format!("`{fault}` is for servers: clients take no part in gossip");
             self.add_problem(on.value.span(), message);
         }
-        if pick.may_choose(Role::Server) && fault.is_one_of(&[Fault::Ineligible, Fault::Drain]) {
+        if pick.may_choose(Role::Server) && fault.is_of_node() {
             let message = format!(
                 "`{fault}` is for clients: a server has no node (did you mean `any(client)`?)"
             );

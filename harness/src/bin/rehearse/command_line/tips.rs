@@ -7,7 +7,7 @@ use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, Command};
 use nomad_harness::settings;
 use rehearse_nomad::escape;
-use rehearse_scenario::fault::AnyFault;
+use rehearse_scenario::fault::Fault;
 
 use super::effect::name_of;
 use super::help;
@@ -97,7 +97,7 @@ fn for_subcommand(path: &str, command: &Command, rest: &[&str]) -> Vec<String> {
     let mut tips = Vec::new();
     for group in help::subcommands(command) {
         let name = group.get_name();
-        if name == "inject" && AnyFault::named(typed).is_some() {
+        if name == "inject" && Fault::named(typed).is_some() {
             tips.push(format!("this is a fault: '{path} {name} {typed} AGENT'"));
         }
         let Some(nested) = group.find_subcommand(typed) else {
@@ -222,7 +222,7 @@ mod tests {
     #[test]
     fn every_fault_and_nested_command_is_found_from_the_top_level() {
         let top = help::command();
-        let mut words = Vec::from_iter(AnyFault::all().map(|fault| ("inject", fault.name())));
+        let mut words = Vec::from_iter(Fault::all().map(|fault| ("inject", fault.name())));
         for group in help::subcommands(&top) {
             let nested = help::subcommands(group);
             words.extend(nested.map(|nested| (group.get_name(), nested.get_name())));

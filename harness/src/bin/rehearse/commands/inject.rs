@@ -8,7 +8,7 @@ use rehearse_nomad::exit::Exit;
 use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::Target as _;
 use rehearse_plan::lists::quoted;
-use rehearse_scenario::fault::AnyFault;
+use rehearse_scenario::fault::Fault;
 use rehearse_scenario::pick::{AgentSelector, CompanionPick};
 use rehearse_scenario::runner;
 
@@ -24,7 +24,7 @@ use crate::print::output::{self, OutputFormat};
 pub struct InjectArgs {
     /// The fault.
     #[arg(value_parser = faults())]
-    fault: AnyFault,
+    fault: Fault,
     /// Names of agents, or one of: leader, follower, followers, minority, majority, servers,
     /// clients, everyone, consul-leader.
     #[arg(required = true)]
@@ -33,9 +33,9 @@ pub struct InjectArgs {
     by_option: names::ClusterOption,
 }
 
-fn faults() -> impl clap::builder::TypedValueParser<Value = AnyFault> {
-    let names = PossibleValuesParser::new(AnyFault::all().map(AnyFault::name));
-    names.map(|name| AnyFault::named(&name).expect("it is one of the names"))
+fn faults() -> impl clap::builder::TypedValueParser<Value = Fault> {
+    let names = PossibleValuesParser::new(Fault::all().map(Fault::name));
+    names.map(|name| Fault::named(&name).expect("it is one of the names"))
 }
 
 pub fn group(word: &str) -> Option<AgentSelector> {

@@ -139,7 +139,7 @@ fn description(scenario: &Scenario) -> String {
     if !scenario.regions.is_empty() {
         needs += &format!(" in each of the regions {}", quoted(&scenario.regions));
     }
-    for capability in scenario.all_needs() {
+    for capability in scenario.needs() {
         needs += &format!(", `{}`", capability.word());
     }
     if let Some(wanted) = &scenario.nomad {
