@@ -6,7 +6,7 @@ use rehearse_nomad::agent_config::fault;
 use rehearse_plan::job_check::{self, CheckOptions, JobFinding, JobFindingSeverity};
 use rehearse_scenario::runner::UserAgentConfig;
 use rehearse_scenario::scenario::Scenario;
-use rehearse_scenario::step::Step;
+use rehearse_scenario::step::{Step, Submit};
 use semver::Version;
 
 /// `check` returns the findings of `job check` for a version. A mistake that the newest version rejects, too, is no reason.
@@ -43,8 +43,10 @@ pub fn for_scenario(scenario: &Scenario) -> Option<String> {
 }
 
 fn for_step(step: &Step) -> Option<String> {
-    let Step::Submit { name, hcl, .. } = step else {
-        return step.configured_keys().into_iter().find_map(for_setting);
+    let Submit { name, hcl, .. } = match step {
+        Step::Submit(submit) => submit,
+        Step::Configure(change) => return change.keys().find_map(for_setting),
+        _ => return None,
     };
     for_job(|version| {
         let options = CheckOptions {

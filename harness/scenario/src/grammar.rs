@@ -48,6 +48,42 @@ impl<T> Keyword<T> {
     }
 }
 
+/// A row in the index of the reference.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Topic {
+    Checks,
+    Faults,
+    Measurements,
+    Structure,
+    Jobs,
+    Deployments,
+    Tasks,
+    Clients,
+    Servers,
+    Upgrades,
+    Settings,
+    Companions,
+}
+
+impl Topic {
+    pub(crate) fn title(self) -> &'static str {
+        match self {
+            Self::Checks => "Check and wait",
+            Self::Faults => "Faults",
+            Self::Measurements => "Measurements",
+            Self::Structure => "Structure",
+            Self::Jobs => "Jobs",
+            Self::Deployments => "Deployments",
+            Self::Tasks => "Tasks and services",
+            Self::Clients => "Clients",
+            Self::Servers => "Servers",
+            Self::Upgrades => "Upgrades",
+            Self::Settings => "Settings and keys",
+            Self::Companions => "Consul and Vault",
+        }
+    }
+}
+
 /// The name and description of a measurement that a workload takes.
 pub struct MeasurementDefinition {
     /// Its name, e.g. `leaderless_ms`. The last part is the unit.

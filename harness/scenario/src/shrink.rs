@@ -349,7 +349,7 @@ mod tests {
     use crate::fault::Fault;
     use crate::pick::AgentSelector;
     use crate::probe::Condition;
-    use crate::step::Step;
+    use crate::step::{Heal, Inject, Step};
 
     const SCRIPT: &str = r#"scenario "a" {
   description = "a"
@@ -494,21 +494,22 @@ mod tests {
         let (mut took_over, mut away, mut refused) = (false, false, false);
         for step in read.map(|read| read.steps).unwrap_or_default() {
             match step {
-                Step::Inject { fault, on } if [Fault::Kill, Fault::Stop].contains(&fault) => {
+                Step::Inject(Inject { fault, on, .. })
+                    if [Fault::Kill, Fault::Stop].contains(&fault) =>
+                {
                     match on {
                         AgentSelector::Leader => took_over = true,
                         AgentSelector::Any(Role::Client) => away = true,
                         _ => {}
                     }
                 }
-                Step::Heal { fault, .. } if [Fault::Kill, Fault::Stop].contains(&fault) => {
+                Step::Heal(Heal { fault, .. }) if [Fault::Kill, Fault::Stop].contains(&fault) => {
                     refused |= took_over && away;
                     away = false;
                 }
-                Step::Expect {
-                    that: Condition::Nodes { .. },
-                    ..
-                } if refused => return true,
+                _ if refused && matches!(step.awaited(), Some(Condition::Nodes { .. })) => {
+                    return true;
+                }
                 _ => {}
             }
         }

@@ -7,7 +7,7 @@ use rehearse_nomad::finding::RunFindingKind;
 use rehearse_nomad::spec::Pull;
 use rehearse_scenario::job::adapt::{self, Assumption, FittedJob, TaskImage};
 use rehearse_scenario::runner::RunRequest;
-use rehearse_scenario::step::Step;
+use rehearse_scenario::step::{Step, Submit};
 
 enum Mismatch {
     Mistake(String),
@@ -81,8 +81,7 @@ pub(crate) async fn check_steps(cluster: &LocalCluster, steps: &[Step], request:
     let mut open = Vec::from_iter(steps);
     while let Some(step) = open.pop() {
         match step {
-            Step::With { inner, .. } => open.push(inner),
-            Step::Submit { name, hcl, .. } if hcl.contains("docker") => {
+            Step::Submit(Submit { name, hcl, .. }) if hcl.contains("docker") => {
                 let images = adapt::read(hcl, &Values::default())
                     .map(|job| job.images())
                     .unwrap_or_default();

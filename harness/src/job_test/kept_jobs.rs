@@ -110,7 +110,7 @@ impl RunningJobs {
             step.verdict == Verdict::Passed
                 || matches!(
                     scenario.steps.get(step.number - 1),
-                    Some(Step::StopAll | Step::Measure { .. })
+                    Some(Step::StopAll(_) | Step::Measure(_))
                 )
         });
         let has_bad_version = self.scenario_jobs.jobs.iter().any(|job| {

@@ -11,7 +11,7 @@ use rehearse_scenario::job::JobName;
 use rehearse_scenario::job::adapt::json::list;
 use rehearse_scenario::probe::Condition;
 use rehearse_scenario::scenario::is_built_in_job;
-use rehearse_scenario::step::Step;
+use rehearse_scenario::step::{PromoteWhenHealthy, Register, Step, Submit};
 use serde::Deserialize as _;
 use serde_json::{Value, json};
 
@@ -108,8 +108,8 @@ impl LiveSession<'_> {
 
     async fn submitted_by(&self, step: &Step) -> Result<Option<Submitted>, Stop> {
         let (mut job, is_sample) = match step {
-            Step::Register { job, .. } => (job.clone(), false),
-            Step::Submit { name, hcl, .. } => {
+            Step::Register(Register { job, .. }) => (job.clone(), false),
+            Step::Submit(Submit { name, hcl, .. }) => {
                 let parsed = self.ask(async |api| api.parse_job(hcl).await).await;
                 (
                     parsed.map_err(|error| Stop::Error(refused(name, error)))?,
@@ -124,7 +124,7 @@ impl LiveSession<'_> {
         let id = job["ID"].as_str().unwrap_or_default().to_owned();
         check_region(&id, &job, self.survey.region()).map_err(Stop::Error)?;
         let named = match step {
-            Step::Submit { hcl, .. } if !is_sample => {
+            Step::Submit(Submit { hcl, .. }) if !is_sample => {
                 self.ask(async |api| named_namespace(&api, hcl).await)
                     .await?
             }
@@ -251,11 +251,12 @@ fn begin_with_update(
     let next = steps.iter().position(|step| *step == submitted.step)? + 1;
     if is_unchanged {
         let mut start = steps[next..].iter().take_while(|step| match step {
-            Step::Register { id: other, .. } => other != id,
-            step => matches!(step, Step::Expect { .. } | Step::PromoteWhenHealthy { .. }),
+            Step::Register(Register { id: other, .. }) => other != id,
+            Step::PromoteWhenHealthy(_) => true,
+            step => step.awaited().is_some(),
         });
         let wait = start.position(|step| {
-            matches!(step, Step::Expect { that: Condition::Deployment { job, status }, .. } if job == id && status == "successful")
+            matches!(step.awaited(), Some(Condition::Deployment { job, status }) if job == id && status == "successful")
         })?;
         steps.remove(next + wait);
         return Some(format!(
@@ -268,10 +269,10 @@ fn begin_with_update(
     if updates.any(|update| update["Canary"].as_u64() > Some(0) && update["AutoPromote"] != true) {
         steps.insert(
             next,
-            Step::PromoteWhenHealthy {
+            Step::PromoteWhenHealthy(PromoteWhenHealthy {
                 job: id.clone(),
                 within: CANARIES_WITHIN,
-            },
+            }),
         );
     }
     None

@@ -10,7 +10,7 @@ use rehearse_scenario::fault::Fault;
 use rehearse_scenario::guard::{Lease, LiveRunGuard};
 use rehearse_scenario::pick::AgentSelector;
 use rehearse_scenario::scenario::Scenario;
-use rehearse_scenario::step::Step;
+use rehearse_scenario::step::{Inject, Step};
 
 use super::{LiveSession, PlannedRun};
 use crate::failure::Failure;
@@ -76,10 +76,10 @@ pub struct Lever {
 impl LiveSession<'_> {
     /// Plans the fault. This changes nothing in the cluster.
     pub async fn plan_lever(&mut self, lever: &Lever) -> Result<PlannedRun, Failure> {
-        let mut scenario = Scenario::new(&lever.title, "").then(Step::Inject {
-            fault: lever.fault.for_nomad(),
-            on: AgentSelector::Named(vec![lever.agent.clone()]),
-        });
+        let mut scenario = Scenario::new(&lever.title, "").then(Step::Inject(Inject::new(
+            lever.fault.for_nomad(),
+            AgentSelector::Named(vec![lever.agent.clone()]),
+        )));
         (scenario.servers, scenario.clients) = (1, 0);
 
         self.lever = Some(lever.fault);

@@ -5,7 +5,9 @@ use rehearse_scenario::fault::Fault;
 use rehearse_scenario::pick::AgentSelector;
 use rehearse_scenario::probe::Condition;
 use rehearse_scenario::scenario::Scenario;
-use rehearse_scenario::step::{ApiCallStep, ClientCertificateChoice, Step, TokenSent};
+use rehearse_scenario::step::{
+    ApiCallStep, ClientCertificateChoice, Dispatch, ForEach, Start, Step, TokenSent,
+};
 use rehearse_scenario::workload::Workload;
 
 /// Each dispatched job keeps its folder on a client until Nomad collects it, and competes with the user's jobs.
@@ -55,7 +57,7 @@ pub(super) fn obstacle(scenario: &Scenario, is_built_in: bool, facts: &Facts) ->
     let disturbs = has_faults
         || steps
             .iter()
-            .any(|step| matches!(step, Step::TransferLeadership { .. } | Step::Restore));
+            .any(|step| matches!(step, Step::TransferLeadership(_) | Step::Restore(_)));
     let needs_clients = steps.iter().any(|step| asks_clients(step, disturbs));
     let agent = (facts.unreachable_server.as_ref().filter(|_| needs_servers))
         .or(facts.unreachable_client.as_ref().filter(|_| needs_clients))?;
@@ -101,21 +103,21 @@ fn unsuited(step: &Step, scenario: &Scenario, facts: &Facts) -> Option<String> {
     if is_permanent(step) {
         return Some(format!("it would change your cluster for good ({step})"));
     }
-    if let Step::Dispatch { times, .. } = step
+    if let Step::Dispatch(Dispatch { times, .. }) = step
         && *times > DISPATCHES_MAX
     {
         return Some(format!(
             "it would start {times} jobs beside yours, and the limit on a live cluster is {DISPATCHES_MAX}"
         ));
     }
-    if matches!(step, Step::Restart { on } if *on == AgentSelector::All(Role::Client))
+    if matches!(step, Step::Restart(restart) if restart.on == AgentSelector::All(Role::Client))
         && !facts.restarts_services
     {
         return Some(
             "only EC2 could restart the clients, and their nodes would be down by then".to_owned(),
         );
     }
-    match condition(step)? {
+    match step.condition()? {
         Condition::Nodes { ready: Some(_) } if facts.nodes != scenario.clients => Some(format!(
             "it counts on exactly {} nodes, and the cluster has {}",
             scenario.clients, facts.nodes
@@ -134,7 +136,7 @@ fn unsuited(step: &Step, scenario: &Scenario, facts: &Facts) -> Option<String> {
 
 /// After a disturbance, a check of the nodes asks each client for its last heartbeat.
 fn asks_clients(step: &Step, disturbs: bool) -> bool {
-    if let Step::ForEach { agents, steps } = step {
+    if let Step::ForEach(ForEach { agents, steps }) = step {
         return agents.may_choose(Role::Client)
             && steps
                 .iter()
@@ -144,7 +146,7 @@ fn asks_clients(step: &Step, disturbs: bool) -> bool {
     call(step)
         .and_then(|call| call.at.as_ref())
         .is_some_and(|pick| pick.may_choose(Role::Client))
-        || (disturbs && matches!(condition(step), Some(Condition::Nodes { .. })))
+        || (disturbs && matches!(step.condition(), Some(Condition::Nodes { .. })))
 }
 
 /// Returns whether a step changes something that neither the end of the run nor `heal` undoes.
@@ -152,7 +154,7 @@ pub(super) fn is_permanent(step: &Step) -> bool {
     let Some(call) = call(step) else {
         return matches!(
             step,
-            Step::Restore | Step::RotateRootKey | Step::PutVariable { .. }
+            Step::Restore(_) | Step::RotateRootKey(_) | Step::PutVariable(_)
         );
     };
     let must_succeed = call.status.is_some_and(|status| status < 400);
@@ -167,10 +169,10 @@ pub(super) fn fits_any_size(scenario: &Scenario) -> bool {
         step.injected().is_some()
             || matches!(
                 step,
-                Step::Drain { .. } | Step::TransferLeadership { .. } | Step::ForEach { .. }
+                Step::Drain(_) | Step::TransferLeadership(_) | Step::ForEach(_)
             )
             || matches!(
-                condition(step),
+                step.condition(),
                 Some(Condition::Allocations { nodes: Some(_), .. })
             )
     });
@@ -178,31 +180,28 @@ pub(super) fn fits_any_size(scenario: &Scenario) -> bool {
 }
 
 pub(super) fn injects(step: &Step, wanted: Fault) -> bool {
-    matches!(step, Step::Inject { fault, .. } if *fault == wanted)
+    step.injected() == Some(wanted)
 }
 
 /// Returns whether a step chooses the node of one of the run's jobs.
 pub(super) fn follows_job(step: &Step) -> bool {
-    matches!(
-        step.clone().agents_mut(),
-        Some(AgentSelector::NodeRunning { .. })
-    )
+    matches!(step.agents(), Some(AgentSelector::NodeRunning { .. }))
 }
 
 pub(super) fn expects_same_allocations(step: &Step) -> bool {
-    matches!(condition(step), Some(Condition::SameAllocations { .. }))
+    matches!(step.condition(), Some(Condition::SameAllocations { .. }))
 }
 
 pub(super) fn sends_requests(step: &Step) -> bool {
     matches!(
         step,
         Step::Load(_)
-            | Step::Check { .. }
-            | Step::Start {
+            | Step::Check(_)
+            | Step::Start(Start {
                 workload: Workload::Load { .. }
-            }
+            })
     ) || matches!(
-        condition(step),
+        step.condition(),
         Some(
             Condition::Service { .. }
                 | Condition::OwnServices { .. }
@@ -214,21 +213,14 @@ pub(super) fn sends_requests(step: &Step) -> bool {
 
 /// Returns whether a step purges a job, or takes it for a new one, whose first version is 0.
 pub(super) fn needs_new_job(step: &Step, id: &str) -> bool {
-    matches!(step, Step::Revert { job, .. } | Step::StopJob { job, purge: true } if job == id)
-        || matches!(condition(step), Some(Condition::Version { job, .. } | Condition::SameAllocations { job, .. }) if job == id)
-}
-
-fn condition(step: &Step) -> Option<&Condition> {
-    match step {
-        Step::Expect { that, .. } | Step::Never { that, .. } => Some(that),
-        Step::Hold { that, .. } => that.as_ref(),
-        _ => None,
-    }
+    matches!(step, Step::Revert(revert) if revert.job == id)
+        || matches!(step, Step::StopJob(stop) if stop.purge && stop.job == id)
+        || matches!(step.condition(), Some(Condition::Version { job, .. } | Condition::SameAllocations { job, .. }) if job == id)
 }
 
 fn call(step: &Step) -> Option<&ApiCallStep> {
     match step {
-        Step::Call(call) | Step::CallAndSave { call, .. } => Some(call),
+        Step::Call(call) => Some(call),
         _ => None,
     }
 }

@@ -1,41 +1,45 @@
 //! Gives the sample jobs of a built-in scenario names that no other run has.
 
-use rehearse_scenario::step::Step;
+use rehearse_scenario::pick::AgentSelector;
+use rehearse_scenario::step::{ApiCallStep, Step};
 use serde_json::Value;
 
 /// Adds a suffix wherever a step refers to a job. The cluster adds it to the jobs that are submitted.
 pub(super) fn add_suffix(steps: &mut [Step], suffix: &str) {
     for step in steps {
-        if let Step::Parallel { steps }
-        | Step::ForEach { steps, .. }
-        | Step::InRegion { steps, .. } = step
-        {
-            add_suffix(steps, suffix);
-            continue;
+        add_suffix(step.inner_mut(), suffix);
+        if let Some(job) = step.job_mut() {
+            *job += suffix;
         }
-        let before = serde_json::json!(step);
-        let mut after = before.clone();
-        add_in(&mut after, suffix);
-        if after != before {
-            *step = serde_json::from_value(after)
-                .expect("a test does this with all built-in scenarios");
+        let agents = match step {
+            Step::Call(call) => {
+                add_in_call(call, suffix);
+                call.at.as_mut()
+            }
+            Step::Expect(expect) => expect.that.agents_mut(),
+            _ => step.agents_mut(),
+        };
+        if let Some(AgentSelector::NodeRunning { job }) = agents {
+            *job += suffix;
         }
     }
 }
 
-fn add_in(value: &mut Value, suffix: &str) {
+fn add_in_call(call: &mut ApiCallStep, suffix: &str) {
     const JOB_PATH: &str = "/v1/job/";
-    for (key, field) in value.as_object_mut().into_iter().flatten() {
-        match (key.as_str(), field) {
-            ("job" | "ID", Value::String(id)) => *id += suffix,
-            ("path", Value::String(path)) => {
-                if let Some(rest) = path.strip_prefix(JOB_PATH) {
-                    let end = JOB_PATH.len() + rest.find(['/', '?']).unwrap_or(rest.len());
-                    path.insert_str(end, suffix);
-                }
-            }
-            (_, field) => add_in(field, suffix),
-        }
+    if let Some(rest) = call.path.strip_prefix(JOB_PATH) {
+        let end = JOB_PATH.len() + rest.find(['/', '?']).unwrap_or(rest.len());
+        call.path.insert_str(end, suffix);
+    }
+    if let Some(Value::String(id)) = call.check.get_mut("ID") {
+        *id += suffix;
+    }
+    if let Some(Value::String(id)) = call
+        .body
+        .as_mut()
+        .and_then(|body| body.pointer_mut("/Job/ID"))
+    {
+        *id += suffix;
     }
 }
 

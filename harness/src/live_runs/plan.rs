@@ -13,7 +13,7 @@ use rehearse_scenario::fault::Fault;
 use rehearse_scenario::guard::{DryRunLimits, DryRunPlan, ExistingJobs, listed};
 use rehearse_scenario::runner::RunRequest;
 use rehearse_scenario::scenario::Scenario;
-use rehearse_scenario::step::Step;
+use rehearse_scenario::step::{ForEach, Parallel, Step};
 
 use super::jobs::Stop;
 use super::needs::{self, Facts, injects};
@@ -174,7 +174,7 @@ impl LiveSession<'_> {
         }
         let transfers = steps
             .iter()
-            .any(|step| matches!(step, Step::TransferLeadership { .. }));
+            .any(|step| matches!(step, Step::TransferLeadership(_)));
         if !self.problems.is_empty() && (transfers || !risk.reach.hits.is_empty()) {
             return Some(format!(
                 "the cluster is not healthy enough for a fault: {}. If a node's machine is gone for good, `nomad system gc` removes its entry",
@@ -265,7 +265,7 @@ impl LiveSession<'_> {
         let transfer = scenario
             .steps
             .windows(2)
-            .position(|pair| matches!(pair, [Step::TransferLeadership { .. }, Step::Call(_)]));
+            .position(|pair| matches!(pair, [Step::TransferLeadership(_), Step::Call(_)]));
         if let Some(index) =
             transfer.filter(|_| is_built_in && nomad.unreachable(Role::Server).is_some())
         {
@@ -341,7 +341,7 @@ impl LiveSession<'_> {
 
     /// Returns how a step differs from the same one on a local cluster.
     fn note_on(&self, step: &Step) -> Option<String> {
-        let restarts = matches!(step, Step::Restart { .. }) || injects(step, Fault::Restart);
+        let restarts = matches!(step, Step::Restart(_)) || injects(step, Fault::Restart);
         if needs::is_permanent(step) {
             Some(format!("this step is not undone: {step}"))
         } else if injects(step, Fault::Kill) || injects(step, Fault::Pause) {
@@ -368,8 +368,8 @@ impl LiveSession<'_> {
 /// Returns what a step does that is not a fault.
 fn effect_of(step: &Step) -> Option<String> {
     match step {
-        Step::TransferLeadership { to } => Some(format!("It makes {to} the leader.")),
-        Step::Exec { on, .. } => Some(format!("It runs a command as root on {on}.")),
+        Step::TransferLeadership(transfer) => Some(format!("It makes {} the leader.", transfer.to)),
+        Step::Exec(exec) => Some(format!("It runs a command as root on {}.", exec.on)),
         _ => None,
     }
 }
@@ -379,13 +379,13 @@ fn effect_of(step: &Step) -> Option<String> {
 fn call_in_namespace(steps: &mut [Step], namespace: &str) {
     for step in steps {
         match step {
-            Step::Call(call) | Step::CallAndSave { call, .. }
+            Step::Call(call)
                 if call.path.starts_with("/v1/job/") && call.parameter("namespace").is_none() =>
             {
                 let separator = if call.path.contains('?') { '&' } else { '?' };
                 call.path += &format!("{separator}namespace={}", segment(namespace));
             }
-            Step::Parallel { steps } | Step::ForEach { steps, .. } => {
+            Step::Parallel(Parallel { steps }) | Step::ForEach(ForEach { steps, .. }) => {
                 call_in_namespace(steps, namespace)
             }
             _ => {}

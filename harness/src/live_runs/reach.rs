@@ -6,7 +6,7 @@ use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_scenario::fault::Fault;
 use rehearse_scenario::pick::AgentSelector;
 use rehearse_scenario::report::ranges;
-use rehearse_scenario::step::Step;
+use rehearse_scenario::step::{ForEach, Heal, InRegion, Parallel, Step};
 
 /// The agents of a cluster.
 #[derive(Default)]
@@ -117,30 +117,34 @@ impl Reach {
 
     fn follow_in_order(&mut self, steps: &[Step]) {
         for step in steps {
-            self.follow(step, false);
+            self.follow(step);
             self.active.retain(|hit| hit.fault != Fault::Restart);
         }
     }
 
-    fn follow(&mut self, step: &Step, keeps_tasks: bool) {
+    fn follow(&mut self, step: &Step) {
         let fault = match step {
-            Step::With { options, inner } => return self.follow(inner, options.keep_tasks),
-            Step::Parallel { steps } => {
-                return steps.iter().for_each(|step| self.follow(step, false));
+            Step::Parallel(Parallel { steps }) => {
+                return steps.iter().for_each(|step| self.follow(step));
             }
-            Step::ForEach { agents, steps } => return self.follow_for_each(agents, steps),
-            Step::InRegion { steps, .. } => return self.follow_in_order(steps),
+            Step::ForEach(ForEach { agents, steps }) => return self.follow_for_each(agents, steps),
+            Step::InRegion(InRegion { steps, .. }) => return self.follow_in_order(steps),
             // Only the faults of servers are followed to their end.
-            Step::Heal {
+            Step::Heal(Heal {
                 of: Some(Role::Client),
                 ..
-            } => None,
-            Step::Heal { fault, .. } => return self.active.retain(|hit| hit.fault != *fault),
-            Step::Restart { .. } => Some(Fault::Restart),
-            Step::Drain { .. } => Some(Fault::Drain),
+            }) => None,
+            Step::Heal(Heal { fault, .. }) => return self.active.retain(|hit| hit.fault != *fault),
+            Step::Restart(_) => Some(Fault::Restart),
+            Step::Drain(_) => Some(Fault::Drain),
             _ => step.injected(),
         };
-        let on = step.clone().agents_mut().map(|pick| self.choose(pick));
+        let on = step.agents().map(|pick| self.choose(&pick));
+        let keeps_tasks = match step {
+            Step::Inject(inject) => inject.stop.keep_tasks,
+            Step::Restart(restart) => restart.stop.keep_tasks,
+            _ => false,
+        };
         if let Some((fault, on)) = fault.zip(on) {
             let hit = Hit {
                 fault,

@@ -27,7 +27,10 @@ pub(super) trait Boot: Send + Sync {
 
 /// Returns whether a scenario checks the user's agent files with the next version of Nomad.
 pub fn checks_agent_files(scenario: &Scenario) -> bool {
-    scenario.steps.contains(&Step::AfterUpgrade)
+    scenario
+        .steps
+        .iter()
+        .any(|step| matches!(step, Step::AfterUpgrade(_)))
 }
 
 /// Returns whether a scenario runs on the cluster of `--from`. The others get servers without clients, for a snapshot

@@ -347,7 +347,7 @@ async fn prepare_cluster(
 /// Returns whether the user's scenario submits a job file.
 fn submits_own_jobs(run: &ScenarioRun) -> bool {
     let mut steps = run.scenario.all_steps().into_iter();
-    !run.is_built_in() && steps.any(|step| matches!(step, Step::Submit { .. }))
+    !run.is_built_in() && steps.any(|step| matches!(step, Step::Submit(_)))
 }
 
 /// Keeps the secrets of a run out of the logs that are saved from a new cluster.

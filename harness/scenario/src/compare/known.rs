@@ -72,17 +72,16 @@ pub(super) fn explains(outcome: &ComparisonOutcome, row: &MeasureRow, side: usiz
 mod tests {
     use super::*;
     use crate::probe::Condition;
-    use crate::step::Step;
+    use crate::step::{Expect, Step};
 
     /// Returns the names of the measurements, each with whether it waits for a deployment to go well.
     fn measured(steps: &[Step]) -> Vec<(String, bool)> {
         let of = |step: &Step| match step {
-            Step::Expect {
-                that,
+            Step::Expect(Expect {
                 measured_as: Some(name),
                 ..
-            } => {
-                let deploys = match that {
+            }) => {
+                let deploys = match step.condition()? {
                     Condition::Deployment { status, .. } => status == "successful",
                     other => matches!(other, Condition::Canaries { .. }),
                 };

@@ -93,12 +93,10 @@ impl LiveRunGuard {
     /// Returns the jobs that a step may change. One that registers a job checks it by itself.
     pub(super) fn written_by(&self, step: &Step) -> Vec<String> {
         match step {
-            Step::Scale { .. } | Step::Revert { .. } | Step::StopJob { .. } => step.jobs(),
-            Step::Call(call) | Step::CallAndSave { call, .. } if call.method != "GET" => {
-                step.jobs()
-            }
+            Step::Scale(_) | Step::Revert(_) | Step::StopJob(_) => step.jobs(),
+            Step::Call(call) if call.method != "GET" => step.jobs(),
             // A scenario's own command may change the jobs that the scenario has brought.
-            Step::Check { phase: None, .. } => {
+            Step::Check(check) if check.phase.is_none() => {
                 let mut jobs = self.lease.changes().jobs;
                 jobs.retain(|_, job| job.replaced.is_none());
                 jobs.into_keys().collect()

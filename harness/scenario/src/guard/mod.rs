@@ -39,7 +39,7 @@ use self::others::Others;
 use self::servers::ServerProof;
 use crate::mutex::lock;
 use crate::probe::look::answer;
-use crate::step::{Step, StepContext, StepError};
+use crate::step::{Start, Step, StepContext, StepError};
 use crate::workload::Workload;
 
 const RESPONSE_WITHIN: Duration = Duration::from_secs(10);
@@ -162,10 +162,10 @@ impl LiveRunGuard {
         step: &Step,
     ) -> Result<(), StepError> {
         match step {
-            Step::Start {
+            Step::Start(Start {
                 workload: Workload::Writer { .. },
-            } => self.lease.record(|changes| changes.has_writer = true).await,
-            Step::TransferLeadership { .. } => self.check_health(context, false).await?,
+            }) => self.lease.record(|changes| changes.has_writer = true).await,
+            Step::TransferLeadership(_) => self.check_health(context, false).await?,
             _ => {}
         }
         for id in self.written_by(step) {

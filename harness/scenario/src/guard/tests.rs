@@ -15,7 +15,7 @@ use crate::job::JobName;
 use crate::pick::AgentSelector;
 use crate::probe::Condition;
 use crate::step::inputs::StepInputs;
-use crate::step::{ActiveFaults, StepPosition, heal_all};
+use crate::step::{ActiveFaults, Expect, Inject, StepPosition, When, heal_all};
 
 struct Cluster {
     target: FakeTarget,
@@ -118,7 +118,7 @@ async fn inject(
     fault: Fault,
     on: AgentSelector,
 ) -> Result<String, StepError> {
-    let step = Step::Inject { fault, on };
+    let step = Step::Inject(Inject::new(fault, on));
     step.play(context, StepPosition::new(1, 1)).await
 }
 
@@ -310,11 +310,11 @@ async fn a_drain_that_waits_for_another_job_is_inconclusive() {
         )
         .await
         .unwrap();
-        let never = Step::Expect {
-            that: Condition::Drained { nodes: 3 },
-            limit: crate::step::StepLimit::Stated(Duration::from_secs(3)),
-            measured_as: None,
-        };
+        let never = Step::Expect(Expect::new(
+            Condition::Drained { nodes: 3 },
+            When::Within,
+            Duration::from_secs(3),
+        ));
         let error = never
             .play(&context, StepPosition::new(1, 1))
             .await

@@ -12,7 +12,10 @@ use crate::job::{JobTestMode, JobsAtStart, ScenarioJob, ScenarioJobs};
 use crate::pick::AgentSelector;
 use crate::probe::Condition;
 use crate::scenario::{JOB_RESTART, JOB_START, JOB_TEMPLATE, Scenario};
-use crate::step::{CheckPhase, Disturbance, PoststopCheck, Step, StepLimit, all_steps};
+use crate::step::{
+    Check, CheckPhase, Dispatch, Disturbance, Expect, Heal, Hold, Launch, Parallel, PoststopCheck,
+    Start, Step, StopAll, When, all_steps,
+};
 use crate::workload::Workload;
 use crate::workload::load::AllowedRequestLoss;
 
@@ -30,7 +33,7 @@ const WATCHED: Duration = Duration::from_secs(5);
 const RATE: u32 = 20;
 
 fn starts_workload(step: &Step) -> bool {
-    matches!(step, Step::Start { .. })
+    matches!(step, Step::Start(_))
 }
 
 /// Returns the steps of a scenario for an application. The step at `submitted` submits the sample service.
@@ -44,7 +47,7 @@ pub(super) fn steps(
     let (before, rest) = all.split_at(submitted + 1);
     let end = rest
         .iter()
-        .rposition(|step| !matches!(step, Step::StopAll | Step::Measure { .. }));
+        .rposition(|step| !matches!(step, Step::StopAll(_) | Step::Measure(_)));
     let (rest, judgement) = rest.split_at(end.map_or(0, |index| index + 1));
     let begin = rest
         .iter()
@@ -86,11 +89,11 @@ pub(super) fn steps(
     } else {
         Vec::new()
     };
-    let needs_stop = !loads.is_empty() && !judgement.contains(&Step::StopAll);
+    let needs_stop = !loads.is_empty() && !judgement.contains(&Step::StopAll(StopAll));
     steps.extend(loads);
     replacement.is_disturbed = true;
     steps.extend(replacement.steps(action));
-    steps.extend(disturbances.map(|steps| Step::Parallel { steps }));
+    steps.extend(disturbances.map(|steps| Step::Parallel(Parallel { steps })));
     steps.extend(missing_heals(all).filter(|_| is_tested));
     if replacement.impact != Impact::Tasks {
         steps.extend(wait_for_templates(scenario_jobs));
@@ -100,12 +103,12 @@ pub(super) fn steps(
         steps.extend(tests(scenario_jobs, &replacement, CheckPhase::After));
     }
     if needs_stop {
-        steps.push(Step::StopAll);
+        steps.push(Step::StopAll(StopAll));
     }
     steps.extend(replacement.steps(judgement));
     let stops = run_poststop_tasks(scenario_jobs);
     if replacement.impact == Impact::Rollout && !stops.is_empty() {
-        steps.push(Step::Parallel { steps: stops });
+        steps.push(Step::Parallel(Parallel { steps: stops }));
         steps.extend(replacement.all_answer(STARTS_WITHIN));
     }
     steps
@@ -122,7 +125,7 @@ fn run_poststop_tasks(scenario_jobs: &ScenarioJobs) -> Vec<Step> {
                 groups: stopped_groups,
                 within: 2 * STARTS_WITHIN + job.replacement_time,
             };
-            steps.push(stop.into_step());
+            steps.push(Step::Poststop(stop));
         }
     }
     steps
@@ -133,10 +136,7 @@ fn wait_for_templates(scenario_jobs: &ScenarioJobs) -> Option<Step> {
         .services()
         .filter(|job| scenario_jobs.watches(job));
     let lasting = watched.filter_map(ScenarioJob::template_delay).max()?;
-    Some(Step::Hold {
-        that: None,
-        lasting,
-    })
+    Some(Step::Hold(Hold { lasting }))
 }
 
 fn impact(action: &[Step], disturbs_tasks: bool) -> Impact {
@@ -158,7 +158,7 @@ pub(super) fn disturbances(scenario_jobs: &ScenarioJobs, scenario: &Scenario) ->
     let only_starts = scenario
         .steps
         .iter()
-        .all(|step| matches!(step, Step::Expect { .. }) || submits(step, SAMPLE_JOB));
+        .all(|step| step.awaited().is_some() || submits(step, SAMPLE_JOB));
     if !only_starts || ![JOB_RESTART, JOB_TEMPLATE].contains(&scenario.name.as_str()) {
         return None;
     }
@@ -173,15 +173,12 @@ pub(super) fn disturbances(scenario_jobs: &ScenarioJobs, scenario: &Scenario) ->
         };
         if !groups.is_empty() || !templates.is_empty() {
             let (job, within) = (job.id.clone(), 2 * STARTS_WITHIN + job.replacement_time);
-            steps.push(
-                Disturbance {
-                    job,
-                    groups,
-                    templates,
-                    within,
-                }
-                .into_step(),
-            );
+            steps.push(Step::Disturb(Disturbance {
+                job,
+                groups,
+                templates,
+                within,
+            }));
         }
     }
     Some(steps)
@@ -190,9 +187,9 @@ pub(super) fn disturbances(scenario_jobs: &ScenarioJobs, scenario: &Scenario) ->
 fn is_action(step: &Step) -> bool {
     matches!(
         step,
-        Step::Start {
+        Step::Start(Start {
             workload: Workload::Rollout { .. }
-        }
+        })
     ) || step.disturbs()
         || is_sample_load(step)
         || submits(step, SAMPLE_JOB_V2)
@@ -220,10 +217,7 @@ fn start_only(
             .iter()
             .all(|job| job.has_deployment(false))
     {
-        steps.push(Step::Hold {
-            that: None,
-            lasting: WATCHED,
-        });
+        steps.push(Step::Hold(Hold { lasting: WATCHED }));
         steps.extend(replacement.all_answer(STARTS_WITHIN));
     }
     steps.extend(tests(scenario_jobs, replacement, CheckPhase::Before));
@@ -241,13 +235,17 @@ fn run_batch_jobs(scenario_jobs: &ScenarioJobs, must_end: bool, grace: Duration)
     for own in &scenario_jobs.jobs {
         let job = own.id.clone();
         match own.kind {
-            JobKind::Periodic => steps.push(Step::Launch { job: job.clone() }),
-            JobKind::Dispatched => steps.push(Step::Dispatch {
+            JobKind::Periodic => steps.push(Step::Launch(Launch {
+                job: job.clone(),
+                optional: false,
+            })),
+            JobKind::Dispatched => steps.push(Step::Dispatch(Dispatch {
                 job: job.clone(),
                 meta: BTreeMap::new(),
                 payload: None,
                 times: 1,
-            }),
+                paced: false,
+            })),
             JobKind::Batch => {}
             _ => continue,
         }
@@ -262,7 +260,7 @@ fn run_batch_jobs(scenario_jobs: &ScenarioJobs, must_end: bool, grace: Duration)
 /// If each job is judged by itself, none has to wait until the wait for another one is over.
 pub(super) fn side_by_side(scenario_jobs: &ScenarioJobs, waits: Vec<Step>) -> Vec<Step> {
     if scenario_jobs.judges_each() && waits.len() > 1 {
-        return vec![Step::Parallel { steps: waits }];
+        return vec![Step::Parallel(Parallel { steps: waits })];
     }
     waits
 }
@@ -279,11 +277,7 @@ fn rate(scenario: &Scenario) -> u32 {
 
 /// The user has not said how long a job may take, so no time here is a claim.
 pub(super) fn expect(that: Condition, patience: Duration) -> Step {
-    Step::Expect {
-        that,
-        limit: StepLimit::Patience(patience),
-        measured_as: None,
-    }
+    Step::Expect(Expect::new(that, When::Eventually, patience))
 }
 
 /// Returns the steps that wait for an answer to each request, and then run the user's check.
@@ -297,7 +291,7 @@ fn tests(
         expect(Condition::Answers { endpoint, request }, ANSWERS_WITHIN)
     });
     let check = scenario_jobs.check.iter();
-    answers.chain(check.map(move |command| Step::check(command, phase)))
+    answers.chain(check.map(move |command| Step::Check(Check::in_phase(command, phase))))
 }
 
 /// Returns how many requests even a well-made job loses by the faults of these steps.
@@ -309,11 +303,11 @@ fn loss_by_faults(steps: &[Step]) -> AllowedRequestLoss {
 }
 
 fn loss_by_step(step: &Step) -> AllowedRequestLoss {
-    let is_one_by_one = matches!(step, Step::ForEach { .. });
+    let is_one_by_one = matches!(step, Step::ForEach(_));
     if !all_steps(std::slice::from_ref(step)).any(Step::disturbs) {
         return AllowedRequestLoss::Nothing;
     }
-    match step.clone().agents_mut() {
+    match step.agents() {
         Some(AgentSelector::All(Role::Client) | AgentSelector::Everyone) if !is_one_by_one => {
             AllowedRequestLoss::Any
         }
@@ -328,10 +322,10 @@ fn loss_by_step(step: &Step) -> AllowedRequestLoss {
 fn missing_heals(steps: &[Step]) -> impl Iterator<Item = Step> {
     let mut active: Vec<Fault> = Vec::new();
     for step in all_steps(steps) {
-        let (fault, is_active) = match (step, step.injected(), step.healed()) {
-            (Step::Drain { .. }, ..) => (Fault::Drain, true),
-            (_, Some(fault), _) => (fault, true),
-            (_, _, Some(fault)) => (fault, false),
+        let (fault, is_active) = match step {
+            Step::Drain(_) => (Fault::Drain, true),
+            Step::Inject(inject) => (inject.fault, true),
+            Step::Heal(heal) => (heal.fault, false),
             _ => continue,
         };
         active.retain(|other| *other != fault);
@@ -342,5 +336,5 @@ fn missing_heals(steps: &[Step]) -> impl Iterator<Item = Step> {
     active
         .into_iter()
         .rev()
-        .map(|fault| Step::Heal { fault, of: None })
+        .map(|fault| Step::Heal(Heal { fault, of: None }))
 }

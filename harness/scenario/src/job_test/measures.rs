@@ -5,7 +5,7 @@ use rehearse_nomad::measure::Measure;
 use super::as_word;
 use crate::job::ScenarioJobs;
 use crate::scenario::Scenario;
-use crate::step::Step;
+use crate::step::{Expect, Step, WatchRollout};
 use crate::workload::rollout::{HEALTHY_LEAST, REPLACING_MOST};
 
 impl ScenarioJobs {
@@ -16,15 +16,18 @@ impl ScenarioJobs {
         }
         for step in scenario.all_steps() {
             match step {
-                Step::Expect {
-                    that,
+                Step::Expect(Expect {
                     measured_as: Some(name),
                     ..
-                } => {
-                    let prefix = format!("{}_", as_word(that.job().unwrap_or_default()));
+                }) => {
+                    let Some(that) = step.condition() else {
+                        continue;
+                    };
+                    let job = that.job();
+                    let prefix = format!("{}_", as_word(job.unwrap_or_default()));
                     add_without_prefix(measures, name, &prefix);
                 }
-                Step::WatchRollout { prefix, .. } => {
+                Step::WatchRollout(WatchRollout { prefix, .. }) => {
                     for name in [HEALTHY_LEAST, REPLACING_MOST] {
                         add_without_prefix(measures, &format!("{prefix}{name}"), prefix);
                     }

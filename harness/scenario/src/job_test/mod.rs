@@ -18,9 +18,9 @@ mod tests;
 use serde_json::json;
 
 use self::replacement::SAMPLE_JOB;
-use crate::job::{JobKind, ScenarioJob, ScenarioJobs, as_word};
+use crate::job::{ScenarioJob, ScenarioJobs};
 use crate::scenario::Scenario;
-use crate::step::{Step, all_steps};
+use crate::step::{Register, Step, all_steps};
 
 /// Replaces the sample service of a scenario by these jobs.
 ///
@@ -93,7 +93,7 @@ impl ScenarioJob {
     /// Returns the step that registers its first version.
     fn register(&self) -> Step {
         let (id, job) = (self.id.clone(), self.first.job.clone());
-        Step::Register { id, job }
+        Step::Register(Register { id, job })
     }
 
     /// Returns the step that begins its rollout.
@@ -102,6 +102,6 @@ impl ScenarioJob {
         if self.next.is_none() {
             job["Meta"]["rehearse_rollout"] = json!("2");
         }
-        Step::Register { id, job }
+        Step::Register(Register { id, job })
     }
 }

@@ -13,7 +13,10 @@ use crate::job::http_check::PortCheck;
 use crate::job::{ScenarioJob, ScenarioJobs, ServiceEndpoint};
 use crate::pick::{AgentSelector, CompanionPick};
 use crate::probe::Condition;
-use crate::step::{ApiCallStep, Step, StepLimit, all_steps};
+use crate::step::{
+    ApiCallStep, Expect, ForEach, InRegion, Measure, Parallel, PromoteWhenHealthy, Start,
+    StartLoad, Step, Submit, WatchRollout, When, all_steps,
+};
 use crate::workload::load::{self, AllowedRequestLoss, HttpLoad};
 use crate::workload::{Workload, rollout};
 
@@ -45,21 +48,21 @@ pub(super) fn first_step_for_sample_job(steps: &[Step]) -> Option<Step> {
 
 fn is_for_sample_job(step: &Step) -> bool {
     step.jobs().iter().any(|job| job == SAMPLE_JOB)
-        || matches!(step, Step::Secret { path, .. } if path == SAMPLE_SECRET)
+        || matches!(step, Step::Secret(secret) if secret.path == SAMPLE_SECRET)
 }
 
 /// Returns whether a step submits this version of the sample job. A file of that name may contain another job.
 pub(super) fn submits(step: &Step, job: &str) -> bool {
-    matches!(step, Step::Submit { name, .. } if name == job || job == SAMPLE_JOB && WITH_COMPANIONS.contains(&name.as_str()))
+    matches!(step, Step::Submit(Submit { name, refused: false, .. }) if name == job || job == SAMPLE_JOB && WITH_COMPANIONS.contains(&name.as_str()))
         && is_for_sample_job(step)
 }
 
 pub(super) fn is_sample_load(step: &Step) -> bool {
     match step {
-        Step::Start {
+        Step::Start(Start {
             workload: Workload::Load { job, .. },
-        } => job == SAMPLE_JOB,
-        Step::Load(load) => load.job == SAMPLE_JOB,
+        }) => job == SAMPLE_JOB,
+        Step::Load(StartLoad { load }) => load.job == SAMPLE_JOB,
         _ => false,
     }
 }
@@ -123,57 +126,44 @@ impl<'a> Replacement<'a> {
         for step in all {
             self.is_deployed &= !step.disturbs();
             steps.extend(self.step(step));
-            self.is_deployed |= matches!(
-                step,
-                Step::Expect {
-                    that: Condition::Deployment { .. },
-                    ..
-                }
-            );
+            self.is_deployed |= matches!(step.awaited(), Some(Condition::Deployment { .. }));
         }
         steps
     }
 
     fn step(&mut self, step: &Step) -> Vec<Step> {
         match step {
-            Step::Secret { path, .. } if !self.is_submitted && path == SAMPLE_SECRET => Vec::new(),
-            Step::Submit { .. } if !is_for_sample_job(step) => vec![step.clone()],
-            Step::Submit { name, .. }
+            Step::Secret(secret) if !self.is_submitted && secret.path == SAMPLE_SECRET => {
+                Vec::new()
+            }
+            Step::Submit(submit) if submit.refused || !is_for_sample_job(step) => {
+                vec![step.clone()]
+            }
+            Step::Submit(Submit { name, .. })
                 if self.is_submitted && WITH_COMPANIONS.contains(&name.as_str()) =>
             {
                 self.update()
             }
-            Step::Submit { to: None, .. } if submits(step, SAMPLE_JOB) => self.register(),
-            Step::Submit { name, to: None, .. } if name == SAMPLE_JOB_V2 => self.update(),
-            Step::Expect {
-                that,
-                limit,
-                measured_as,
-            } => self.expect(that, *limit, measured_as.as_deref()),
-            Step::Hold {
-                that: Some(that),
-                lasting,
-            } => self
-                .conditions(that)
-                .into_iter()
-                .map(|that| Step::Hold {
-                    that: Some(that),
-                    lasting: *lasting,
-                })
-                .collect(),
-            Step::Never { that, lasting } => self
-                .conditions(that)
-                .into_iter()
-                .map(|that| Step::Never {
-                    that,
-                    lasting: *lasting,
-                })
-                .collect(),
-            Step::Call(call) if call.method == "GET" && call.segments() == ["job", SAMPLE_JOB] => {
+            Step::Submit(Submit { to: None, .. }) if submits(step, SAMPLE_JOB) => self.register(),
+            Step::Submit(Submit { name, to: None, .. }) if name == SAMPLE_JOB_V2 => self.update(),
+            Step::Expect(expect) => match expect.condition() {
+                Some(that) if expect.waits() => self.expect(that, expect),
+                Some(that) => self
+                    .conditions(that)
+                    .into_iter()
+                    .map(|that| Step::Expect(Expect::new(that, expect.when, expect.time)))
+                    .collect(),
+                None => vec![step.clone()],
+            },
+            Step::Call(call)
+                if call.save.is_empty()
+                    && call.method == "GET"
+                    && call.segments() == ["job", SAMPLE_JOB] =>
+            {
                 self.jobs.iter().map(|job| call_for(call, job)).collect()
             }
             Step::Call(_) => vec![step.clone()],
-            Step::Start {
+            Step::Start(Start {
                 workload:
                     Workload::Load {
                         job,
@@ -181,24 +171,24 @@ impl<'a> Replacement<'a> {
                         tolerant,
                         ..
                     },
-            } if job == SAMPLE_JOB => self.loads(
+            }) if job == SAMPLE_JOB => self.loads(
                 *rate,
                 AllowedRequestLoss::of(*tolerant).min(self.tolerated),
                 None,
             ),
-            Step::Load(load) if load.job == SAMPLE_JOB => self.loads(
+            Step::Load(StartLoad { load }) if load.job == SAMPLE_JOB => self.loads(
                 load.rate,
                 load.loss.min(self.tolerated),
                 Some(&load.question),
             ),
-            Step::Start {
+            Step::Start(Start {
                 workload: Workload::Rollout { job },
-            } if job == SAMPLE_JOB => self.rollout_watches(),
-            Step::Measure {
+            }) if job == SAMPLE_JOB => self.rollout_watches(),
+            Step::Measure(Measure {
                 name,
                 at_most,
                 at_least,
-            } if self.measures.contains_key(name) => self.own_measures(name, *at_most, *at_least),
+            }) if self.measures.contains_key(name) => self.own_measures(name, *at_most, *at_least),
             other => vec![self.adapt(other.clone())],
         }
     }
@@ -207,10 +197,12 @@ impl<'a> Replacement<'a> {
     fn own_measures(&self, name: &str, at_most: Option<f64>, at_least: Option<f64>) -> Vec<Step> {
         self.measures[name]
             .iter()
-            .map(|(name, own_limit)| Step::Measure {
-                name: name.clone(),
-                at_most: at_most.map(|limit| own_limit.unwrap_or(limit)),
-                at_least,
+            .map(|(name, own_limit)| {
+                Step::Measure(Measure {
+                    name: name.clone(),
+                    at_most: at_most.map(|limit| own_limit.unwrap_or(limit)),
+                    at_least,
+                })
             })
             .collect()
     }
@@ -258,32 +250,29 @@ impl<'a> Replacement<'a> {
             .collect();
         for job in self.scenario_jobs.updated() {
             if job.has_canaries_to_promote() {
-                steps.push(Step::PromoteWhenHealthy {
+                steps.push(Step::PromoteWhenHealthy(PromoteWhenHealthy {
                     job: job.id.clone(),
                     within: CANARIES_WITHIN + job.replacement_time + job.time_to_start(),
-                });
+                }));
             }
         }
         steps
     }
 
-    fn expect(
-        &mut self,
-        that: &Condition,
-        mut limit: StepLimit,
-        measured_as: Option<&str>,
-    ) -> Vec<Step> {
+    fn expect(&mut self, that: &Condition, expect: &Expect) -> Vec<Step> {
+        let measured_as = expect.measured_as.as_deref();
+        let mut time = expect.time;
         let is_of_jobs = that.job() == Some(SAMPLE_JOB);
         let has_optional = self
             .scenario_jobs
             .endpoints()
             .any(|endpoint| endpoint.is_optional);
         if matches!(that, Condition::Service { .. }) {
-            if self.is_deployed && matches!(limit, StepLimit::Patience(_)) {
-                limit = StepLimit::Patience(DEPLOYED_ANSWERS_WITHIN);
+            if self.is_deployed && expect.when == When::Eventually {
+                time = DEPLOYED_ANSWERS_WITHIN;
             }
             if has_optional {
-                limit = limit + self.grace();
+                time += self.grace();
             }
         }
         let waits_for_jobs = that.job().is_some() || matches!(that, Condition::Drained { .. });
@@ -295,15 +284,14 @@ impl<'a> Replacement<'a> {
                 _ => name.to_owned(),
             });
             names.extend(measured_as.clone().map(|name| (name, None)));
-            let mut limit = limit;
+            let mut time = time;
             if waits_for_jobs {
-                limit = limit + self.extra_time(that.job(), are_starting);
+                time += self.extra_time(that.job(), are_starting);
             }
-            steps.push(Step::Expect {
-                that,
-                limit,
+            steps.push(Step::Expect(Expect {
                 measured_as,
-            });
+                ..Expect::new(that, expect.when, time)
+            }));
         }
         let Some(name) = measured_as else {
             return side_by_side(self.scenario_jobs, steps);
@@ -312,7 +300,7 @@ impl<'a> Replacement<'a> {
         match steps.len() {
             0 | 1 => steps,
             // So that all times begin at the same moment.
-            _ => vec![Step::Parallel { steps }],
+            _ => vec![Step::Parallel(Parallel { steps })],
         }
     }
 
@@ -560,7 +548,9 @@ impl<'a> Replacement<'a> {
             first.next = scenario_jobs
                 .next_of(endpoint)
                 .map(|to| Box::new(load(&to)));
-            steps.push(Step::Load(Box::new(first)));
+            steps.push(Step::Load(StartLoad {
+                load: Box::new(first),
+            }));
         }
         for name in load::measure_names() {
             let each = labels.iter().map(|label| (format!("{label}{name}"), None));
@@ -584,9 +574,11 @@ impl<'a> Replacement<'a> {
             self.measures.insert(name.to_owned(), each.collect());
         }
         let all = self.scenario_jobs.updated();
-        all.map(|job| Step::WatchRollout {
-            job: job.id.clone(),
-            prefix: self.measure_name(&job.id, ""),
+        all.map(|job| {
+            Step::WatchRollout(WatchRollout {
+                job: job.id.clone(),
+                prefix: self.measure_name(&job.id, ""),
+            })
         })
         .collect()
     }
@@ -612,12 +604,14 @@ impl<'a> Replacement<'a> {
             }
         }
         match &mut step {
-            Step::Drain { deadline, .. } => {
-                *deadline = deadline.map(|deadline| deadline + self.extra_time(None, true));
+            Step::Drain(drain) => {
+                drain.deadline = drain
+                    .deadline
+                    .map(|deadline| deadline + self.extra_time(None, true));
             }
-            Step::ForEach { steps, .. }
-            | Step::Parallel { steps }
-            | Step::InRegion { steps, .. } => {
+            Step::ForEach(ForEach { steps, .. })
+            | Step::Parallel(Parallel { steps })
+            | Step::InRegion(InRegion { steps, .. }) => {
                 *steps = self.steps(steps);
             }
             _ => {}

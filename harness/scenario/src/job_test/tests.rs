@@ -15,7 +15,7 @@ use crate::job::UserRequest;
 use crate::job::http_check::{HttpCheck, PortCheck};
 use crate::pick::AgentSelector;
 use crate::scenario::{Scenario, built_in_scripts};
-use crate::step::Step;
+use crate::step::{Measure, Register, Step};
 use crate::workload::load::AllowedRequestLoss;
 
 fn scenario(name: &str) -> Scenario {
@@ -55,7 +55,7 @@ fn a_user_job_replaces_the_sample_with_limits_from_its_own_file() {
     let shown = serde_json::to_string(&rollout.steps).expect("plain data");
     assert!(!shown.contains(SAMPLE_JOB), "{shown}");
     let registered = rollout.steps.iter().filter_map(|step| match step {
-        Step::Register { job, .. } => Some(&job["Meta"]),
+        Step::Register(Register { job, .. }) => Some(&job["Meta"]),
         _ => None,
     });
     let registered: Vec<_> = registered.collect();
@@ -64,7 +64,7 @@ fn a_user_job_replaces_the_sample_with_limits_from_its_own_file() {
         [&Value::Null, &json!({ "rehearse_rollout": "2" })]
     );
     let loads = rollout.steps.iter().filter_map(|step| match step {
-        Step::Load(load) => Some(load.to_string()),
+        Step::Load(start) => Some(start.load.to_string()),
         _ => None,
     });
     assert_eq!(
@@ -75,12 +75,12 @@ fn a_user_job_replaces_the_sample_with_limits_from_its_own_file() {
         ]
     );
     let most = rollout.steps.iter().find_map(|step| match step {
-        Step::Measure { name, at_most, .. } if name == "replacing_most" => *at_most,
+        Step::Measure(Measure { name, at_most, .. }) if name == "replacing_most" => *at_most,
         _ => None,
     });
     assert_eq!(most, Some(2.0));
     let lost = rollout.steps.iter().filter_map(|step| match step {
-        Step::Measure { name, at_most, .. } if name.ends_with("requests_lost") => {
+        Step::Measure(Measure { name, at_most, .. }) if name.ends_with("requests_lost") => {
             Some((name.as_str(), *at_most))
         }
         _ => None,
@@ -95,7 +95,7 @@ fn a_drain_targets_a_node_of_the_user_job_and_extends_its_deadline() {
     let drained =
         replace_sample_service(&scenario("node-drain"), &[shop()]).expect("it has a service");
     let on = drained.steps.iter().find_map(|step| match step {
-        Step::Drain { on, deadline, .. } => Some((on.clone(), *deadline)),
+        Step::Drain(drain) => Some((drain.on.clone(), drain.deadline)),
         _ => None,
     });
     let job = "shop".to_owned();
@@ -197,7 +197,7 @@ fn every_scenario_that_disturbs_clients_sends_requests() {
             .position(Step::disturbs)
             .expect("it has a fault");
         steps[..first].iter().find_map(|step| match step {
-            Step::Load(load) => Some(load.loss),
+            Step::Load(start) => Some(start.load.loss),
             _ => None,
         })
     };
@@ -229,7 +229,7 @@ fn a_system_job_may_pause_in_its_rollout_only_if_it_has_one_client() {
         job.set_groups_on_one_client(on_one_client.iter().map(ToString::to_string).collect());
         let rollout = replace_sample_service(&scenario("job-rollout"), &[job]).unwrap();
         let first = rollout.steps.iter().find_map(|step| match step {
-            Step::Load(load) => Some(load.loss),
+            Step::Load(start) => Some(start.load.loss),
             _ => None,
         });
         first.unwrap()

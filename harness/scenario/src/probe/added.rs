@@ -59,13 +59,13 @@ macro_rules! added_probes {
         /// A probe of either table.
         #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
         #[serde(rename_all = "kebab-case")]
-        pub(crate) enum AnyProbe {
+        pub enum AnyProbe {
             Released(Condition),
             $($(#[$cfg])? $name($data),)+
         }
 
         impl AnyProbe {
-            pub(crate) fn agents_mut(&mut self) -> Option<&mut AgentSelector> {
+            pub fn agents_mut(&mut self) -> Option<&mut AgentSelector> {
                 match self {
                     Self::Released(_) => None,
                     $($(#[$cfg])? Self::$name(probe) => probe.agents_mut(),)+

@@ -59,7 +59,7 @@ pub(super) const WORD: Keyword<AnyProbe> = Keyword {
 };
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct ClientTasks {
+pub struct ClientTasks {
     on: AgentSelector,
     pub(crate) job: String,
     task: Option<String>,

@@ -49,7 +49,7 @@ pub(super) const WORD: Keyword<AnyProbe> = Keyword {
 };
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Log {
+pub struct Log {
     on: AgentSelector,
     text: String,
 }

@@ -44,7 +44,7 @@ use rehearse_nomad::target::Capability;
 use serde::{Deserialize, Serialize};
 
 use self::evidence::{Grounds, first_hand, of_answering, of_running, of_scheduler};
-use crate::grammar::Keyword;
+use crate::grammar::{Keyword, KeywordArguments};
 use crate::job::{ExpectedAllocations, OwnService, ServiceEndpoint};
 use crate::plural::counted;
 use crate::step::{StepContext, fresh};
@@ -447,6 +447,15 @@ impl Probe for Condition {
 pub fn probe_words() -> impl Iterator<Item = Keyword<()>> + Clone {
     let added = ADDED_PROBES.iter().map(Keyword::syntax);
     PROBES.iter().map(Keyword::syntax).chain(added)
+}
+
+/// Creates the probe with this name from checked arguments.
+pub(crate) fn build_probe(name: &str, args: &KeywordArguments) -> Option<AnyProbe> {
+    if let Some(word) = PROBES.iter().find(|word| word.name == name) {
+        return Some(AnyProbe::Released((word.build)(args)));
+    }
+    let word = ADDED_PROBES.iter().find(|word| word.name == name)?;
+    Some((word.build)(args))
 }
 
 /// Returns the wanted number; default: the number of agents with this role. `agents` contains only those

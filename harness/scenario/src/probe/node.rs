@@ -48,7 +48,7 @@ pub(super) const WORD: Keyword<AnyProbe> = Keyword {
 
 /// The probe that checks the status and the eligibility of the selected nodes.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct NodeStatusProbe {
+pub struct NodeStatusProbe {
     on: AgentSelector,
     status: NodeStatus,
     eligible: Option<bool>,

@@ -41,7 +41,7 @@ pub(super) const WORD: Keyword<AnyProbe> = Keyword {
 };
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Placement {
+pub struct Placement {
     on: AgentSelector,
     job: String,
     only: bool,

@@ -9,7 +9,7 @@ use rehearse_nomad::timeline::TimelineRecorder;
 use super::RunRequest;
 use crate::job_test::diagnosis::{self, Diagnosis, FailureWatcher};
 use crate::report::text;
-use crate::step::{Step, StepContext};
+use crate::step::{PromoteWhenHealthy, Step, StepContext};
 
 /// Explains why the request's jobs are not up, outside of a scenario. They were registered `since` ago. Returns the
 /// cause, and the lines to print below it.
@@ -26,10 +26,10 @@ pub async fn explain_start(
     let scenario_jobs = request.scenario_jobs.as_ref()?;
     let mut findings = scenario_jobs.mistakes.clone();
     if findings.is_empty() {
-        let waiting = Step::PromoteWhenHealthy {
+        let waiting = Step::PromoteWhenHealthy(PromoteWhenHealthy {
             job: scenario_jobs.names().text,
             within: since,
-        };
+        });
         let failure_watcher = FailureWatcher::start(&context, since).await;
         let seen = diagnosis::observe(&context, failure_watcher, Some(&waiting)).await;
         let first = diagnosis::diagnose(&seen)

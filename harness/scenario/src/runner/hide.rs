@@ -5,7 +5,7 @@ use rehearse_nomad::secrets::RunSecrets;
 
 use crate::report::{Configuration, Report};
 use crate::scenario::Scenario;
-use crate::step::Step;
+use crate::step::{PutVariable, Secret, Step};
 
 impl Scenario {
     /// Returns the values that its steps write to Nomad's variables and to Vault.
@@ -14,11 +14,11 @@ impl Scenario {
         let (mut names, mut has_values) = (vec![self.name.clone()], false);
         for step in self.all_steps() {
             names.extend(step.jobs());
-            if let Step::PutVariable { path, items }
-            | Step::Secret {
+            if let Step::PutVariable(PutVariable { path, items })
+            | Step::Secret(Secret {
                 path,
                 values: items,
-            } = step
+            }) = step
             {
                 has_values = true;
                 names.push(path.clone());

@@ -11,7 +11,7 @@ use serde_json::Value;
 
 use crate::job::adapt::json::{list, text};
 use crate::scenario::Scenario;
-use crate::step::StepContext;
+use crate::step::{Step, StepContext};
 
 const RESPONSE_WITHIN: Duration = Duration::from_secs(2);
 /// Their `raw_exec` passes an invalid cgroup to every task, unless the client runs as root.
@@ -50,7 +50,7 @@ pub(super) async fn obstacle(scenario: &Scenario, context: &StepContext<'_>) -> 
     let has_samples = scenario
         .steps
         .iter()
-        .any(|step| step.sample_job().is_some());
+        .any(|step| matches!(step, Step::SampleJob(_)));
     let engine = context.target.engine();
     let is_local_nomad = !engine.simulated && !context.target.is_live();
     let version = Version::parse(&engine.version)

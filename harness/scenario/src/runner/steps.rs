@@ -36,7 +36,8 @@ impl TimeLimit {
                 .until
                 .is_some_and(|until| context.recorder.elapsed() >= until)
             && context.ledger.active().is_empty();
-        self.had_fault |= steps[index].healed().is_some() || steps[index].injected().is_some();
+        self.had_fault |=
+            matches!(steps[index], Step::Heal(_)) || steps[index].injected().is_some();
         self.is_over && self.last_stop.is_none_or(|stop| index < stop)
     }
 }
@@ -54,7 +55,9 @@ pub(super) async fn run(
         until: request.until,
         is_over: false,
         had_fault: false,
-        last_stop: steps.iter().rposition(|step| matches!(step, Step::StopAll)),
+        last_stop: steps
+            .iter()
+            .rposition(|step| matches!(step, Step::StopAll(_))),
     };
     let is_scheduler_soak = steps.iter().any(Step::keeps_going);
     let known_crash =
@@ -69,11 +72,12 @@ pub(super) async fn run(
         }
         let step = context.with_own_times(step);
         // The measurements of a job that has dropped out are missing.
-        if outcome.is_some() && matches!(step, Step::Measure { .. }) {
+        if outcome.is_some() && matches!(step, Step::Measure(_)) {
             break;
         }
-        if let (Some(_), Step::StopJob { job, purge: true }) = (&known_crash, step.plain())
-            && let Ok(job) = context.find_job(job)
+        if let (Some(_), Step::StopJob(stop)) = (&known_crash, &step)
+            && stop.purge
+            && let Ok(job) = context.find_job(&stop.job)
         {
             purge::wait_for_evaluations(context, &job).await;
         }

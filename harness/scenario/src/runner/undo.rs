@@ -245,7 +245,7 @@ mod tests {
     use crate::pick::AgentSelector;
     use crate::runner::{RunRequest, run};
     use crate::scenario::Scenario;
-    use crate::step::Step;
+    use crate::step::{Hold, Inject, Step, Submit};
 
     fn server(number: u16) -> AgentName {
         AgentName::new(Role::Server, number)
@@ -253,15 +253,14 @@ mod tests {
 
     fn inject(fault: Fault, number: u16) -> Step {
         let on = AgentSelector::Named(vec![server(number)]);
-        Step::Inject { fault, on }
+        Step::Inject(Inject::new(fault, on))
     }
 
     /// Starts a run and drops it while it waits, so that it heals nothing, like a run that was killed.
     async fn killed_run(target: &FakeTarget, steps: Vec<Step>) {
-        let hold = Step::Hold {
-            that: None,
+        let hold = Step::Hold(Hold {
             lasting: Duration::from_secs(600),
-        };
+        });
         let scenario = steps
             .into_iter()
             .fold(Scenario::new("test", ""), Scenario::then);
@@ -290,11 +289,12 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let mut target = FakeTarget::start(Duration::from_millis(50), Defects::default()).await;
         target.journal = Some(folder.path().join("heal.journal"));
-        let submit = Step::Submit {
+        let submit = Step::Submit(Submit {
             name: "whoami".into(),
             hcl: "job \"whoami\" {}".into(),
             to: None,
-        };
+            refused: false,
+        });
         let steps = vec![submit, inject(Fault::Pause, 2), inject(Fault::Kill, 3)];
         killed_run(&target, steps).await;
         assert_eq!(target.calls(), ["pause server-2", "kill server-3"]);

@@ -19,7 +19,7 @@ use super::problem::ScenarioProblem;
 use super::reader::{Reader, Span};
 use super::value::{kind_of, root_and_name};
 use crate::grammar::ScenarioJobText;
-use crate::step::Step;
+use crate::step::{Step, Submit};
 
 /// What a script must know about a job.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -192,7 +192,7 @@ impl Reader<'_> {
 /// Returns the first job of these steps that Nomad accepts and simulated agents do not, and the reason.
 pub(super) fn first_not_simulated(steps: &[Step]) -> Option<(&str, String)> {
     steps.iter().find_map(|step| {
-        let Step::Submit { name, hcl, .. } = step.plain() else {
+        let Step::Submit(Submit { name, hcl, .. }) = step else {
             return first_not_simulated(step.inner());
         };
         let errors = jobspec::parse(hcl, &BTreeMap::new()).err()?;

@@ -506,10 +506,10 @@ mod tests {
         let values = BTreeMap::from(values.map(|(name, rate)| (name.to_owned(), rate.to_owned())));
         for script in built_in_scripts() {
             for step in script.read(&values).unwrap().all_steps() {
-                let Step::Start { workload } = step else {
+                let Step::Start(start) = step else {
                     continue;
                 };
-                match workload {
+                match &start.workload {
                     Workload::Writer { rate } => assert_eq!(*rate, 3, "{}", script.name),
                     Workload::Load { rate, .. } => assert_eq!(*rate, 7, "{}", script.name),
                     _ => {}

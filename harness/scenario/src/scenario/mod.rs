@@ -1,5 +1,5 @@
 //! Scenarios: a name, a description and a list of steps. A scenario is plain data, so it can be created in
-//! Rust, printed before it runs, and stored in a report.
+//! Rust, and printed before it runs.
 //!
 //! Scenarios are written as scripts in HCL (`docs/writing-scenarios.md`). This module parses, checks and
 //! formats them, and contains the built-in ones.
@@ -25,7 +25,7 @@ use rehearse_nomad::spec::{DataSize, Role};
 use rehearse_nomad::target::{Capability, Target};
 use rehearse_nomad::time_scale::TimeScale;
 use semver::{Version, VersionReq};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use crate::step::{ExactCluster, Step, all_steps};
 
@@ -53,14 +53,14 @@ pub const ENDING: &str = ".scenario.hcl";
 pub(crate) const USE_NOMAD: &str = "hint: run it on real Nomad, with --nomad-binary PATH";
 
 /// A scenario.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Scenario {
     /// Its name, e.g. `leader-failover`.
     pub name: String,
     /// What it shows, in one sentence.
     pub description: String,
     /// The real incidents that it would have found.
-    #[serde(skip_serializing_if = "Vec::is_empty", default)]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub incidents: Vec<RealIncident>,
     /// The minimum number of servers in each region.
     pub servers: usize,
@@ -68,20 +68,20 @@ pub struct Scenario {
     pub clients: usize,
     /// The names of the federated regions that it needs, beginning with the authoritative one; empty if it
     /// needs only one region with any name.
-    #[serde(skip_serializing_if = "Vec::is_empty", default)]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub regions: Vec<String>,
     /// Capabilities that it needs in addition to those of its steps.
-    #[serde(skip_serializing_if = "BTreeSet::is_empty", default)]
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub capabilities: BTreeSet<Capability>,
     /// The versions of Nomad that it supports.
-    #[serde(skip_serializing_if = "Option::is_none", default)]
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub nomad: Option<VersionReq>,
     /// The highest time scale for simulated clusters. With faster timers, this machine itself would be too
     /// slow for them.
-    #[serde(skip_serializing_if = "Option::is_none", default)]
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub max_time_scale: Option<TimeScale>,
     /// Its variables, with their current values.
-    #[serde(skip_serializing_if = "Vec::is_empty", default)]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub variables: Vec<ScenarioVariable>,
     /// The steps, in order.
     pub steps: Vec<Step>,
@@ -159,7 +159,7 @@ impl Scenario {
     /// Returns the first command that it would run on this machine.
     pub fn first_command(&self) -> Option<&str> {
         self.all_steps().into_iter().find_map(|step| match step {
-            Step::Check { command, .. } => Some(command.as_str()),
+            Step::Check(check) => Some(check.command.as_str()),
             _ => None,
         })
     }

@@ -4,53 +4,21 @@ use rehearse_nomad::target::Capability;
 
 use super::library;
 use crate::fault::Fault;
-use crate::grammar::{ArgumentPresence, ArgumentSyntax};
+use crate::grammar::{ArgumentPresence, ArgumentSyntax, Topic};
 use crate::pick::PICKS;
 use crate::probe::probe_words;
 use crate::step::{ArgumentDependency, BlockLabelKind, FORMS, StepSyntax};
 use crate::workload::WORKLOADS;
 
-/// A row of the index.
-struct Topic {
-    title: &'static str,
-    steps: &'static [&'static str],
-    probes: &'static [&'static str],
-}
-
-/// All steps and probes, in the order of the reference.
-const TOPICS: &[Topic] = &[
-    Topic {
-        title: "Check and wait",
-        steps: &["expect", "hold", "call", "exec", "check"],
-        probes: &["log"],
-    },
-    Topic {
-        title: "Faults",
-        steps: &["inject", "heal", "restart", "signal", "skip_time"],
-        probes: &[],
-    },
-    Topic {
-        title: "Measurements",
-        steps: &["start", "stop", "measure"],
-        probes: &[],
-    },
-    Topic {
-        title: "Structure",
-        steps: &["cluster", "parallel", "for_each", "region"],
-        probes: &[],
-    },
-    Topic {
-        title: "Jobs",
-        steps: &[
-            "submit",
-            "scale",
-            "stop_job",
-            "dispatch",
-            "force_periodic",
-            "put_variable",
-            "sample_job",
-        ],
-        probes: &[
+/// All topics with their probes, in the order of the reference.
+const TOPICS: &[(Topic, &[&str])] = &[
+    (Topic::Checks, &["log"]),
+    (Topic::Faults, &[]),
+    (Topic::Measurements, &[]),
+    (Topic::Structure, &[]),
+    (
+        Topic::Jobs,
+        &[
             "allocations",
             "same_allocations",
             "failed_allocations",
@@ -58,63 +26,26 @@ const TOPICS: &[Topic] = &[
             "placement",
             "settled",
         ],
-    },
-    Topic {
-        title: "Deployments",
-        steps: &["promote", "pause_deployment", "revert"],
-        probes: &["deployment", "canaries", "version"],
-    },
-    Topic {
-        title: "Tasks and services",
-        steps: &[],
-        probes: &[
+    ),
+    (Topic::Deployments, &["deployment", "canaries", "version"]),
+    (
+        Topic::Tasks,
+        &[
             "service",
             "registered",
             "task_event",
             "task_output",
             "client_tasks",
         ],
-    },
-    Topic {
-        title: "Clients",
-        steps: &["drain", "add_client", "wait_for_heartbeats"],
-        probes: &["nodes", "node", "drained"],
-    },
-    Topic {
-        title: "Servers",
-        steps: &[
-            "transfer_leadership",
-            "add_server",
-            "remove_server",
-            "replace",
-            "readdress",
-            "recover_peers",
-            "snapshot",
-            "restore",
-        ],
-        probes: &["leader", "no_leader", "voters", "members"],
-    },
-    Topic {
-        title: "Upgrades",
-        steps: &["upgrade", "downgrade", "before_upgrade", "after_upgrade"],
-        probes: &["versions"],
-    },
-    Topic {
-        title: "Settings and keys",
-        steps: &[
-            "configure",
-            "rotate_certificate",
-            "rotate_authority",
-            "rotate_gossip_key",
-            "rotate_root_key",
-        ],
-        probes: &[],
-    },
-    Topic {
-        title: "Consul and Vault",
-        steps: &["secret"],
-        probes: &["consul_leader", "consul_services"],
-    },
+    ),
+    (Topic::Clients, &["nodes", "node", "drained"]),
+    (
+        Topic::Servers,
+        &["leader", "no_leader", "voters", "members"],
+    ),
+    (Topic::Upgrades, &["versions"]),
+    (Topic::Settings, &[]),
+    (Topic::Companions, &["consul_leader", "consul_services"]),
 ];
 
 /// Returns the reference in Markdown.
@@ -137,22 +68,18 @@ pub fn reference() -> String {
 
 fn write_index(text: &mut String) {
     text.push_str("## Index\n\n| Topic | Steps | Probes |\n|---|---|---|\n");
-    for topic in TOPICS {
-        let forms = topic.steps.iter().filter_map(|name| find_step(name));
+    for &(topic, probes) in TOPICS {
+        let forms = FORMS.iter().filter(|form| form.topic == topic);
         let steps = Vec::from_iter(forms.map(|form| link(form.name, &heading(form))));
-        let probes = Vec::from_iter(topic.probes.iter().map(|name| link(name, name)));
+        let probes = Vec::from_iter(probes.iter().map(|name| link(name, name)));
         text.push_str(&format!(
             "| {} | {} | {} |\n",
-            topic.title,
+            topic.title(),
             steps.join(", "),
             probes.join(", ")
         ));
     }
     text.push('\n');
-}
-
-fn find_step(name: &str) -> Option<&'static StepSyntax> {
-    FORMS.iter().find(|form| form.name == name)
 }
 
 /// Returns a link to a heading on the same page.
@@ -161,17 +88,15 @@ fn link(name: &str, heading: &str) -> String {
     format!("[`{name}`](#{anchor})")
 }
 
-fn indexed_steps() -> impl Iterator<Item = &'static str> {
-    TOPICS.iter().flat_map(|topic| topic.steps).copied()
-}
-
 fn indexed_probes() -> impl Iterator<Item = &'static str> {
-    TOPICS.iter().flat_map(|topic| topic.probes).copied()
+    TOPICS.iter().flat_map(|(_, probes)| *probes).copied()
 }
 
 fn write_steps(text: &mut String) {
     text.push_str("## Steps\n\n");
-    for form in indexed_steps().filter_map(find_step) {
+    let mut forms: Vec<_> = FORMS.iter().collect();
+    forms.sort_by_key(|form| form.topic);
+    for form in forms {
         write_heading(text, &heading(form), form.about);
         text.push_str(&format!("```hcl\n{}\n```\n\n", form.example));
         write_arguments(text, form.args);
@@ -304,12 +229,6 @@ mod tests {
         let mut names = Vec::from_iter(names);
         names.sort_unstable();
         names
-    }
-
-    #[test]
-    fn each_step_has_one_topic() {
-        let steps = FORMS.iter().map(|form| form.name);
-        assert_eq!(sorted(indexed_steps()), sorted(steps));
     }
 
     #[test]

@@ -8,7 +8,7 @@ use crate::fault::Fault;
 use crate::grammar::{ArgumentSyntax, ArgumentType};
 use crate::pick::PICKS;
 use crate::probe::probe_words;
-use crate::step::FORMS;
+use crate::step::{FORMS, Heal, Inject, Submit};
 use crate::workload::WORKLOADS;
 
 fn root() -> &'static Path {
@@ -105,9 +105,9 @@ fn built_in_scenarios_heal_their_faults() {
     for scenario in built_in() {
         let all = flatten(&scenario.steps);
         for (place, step) in all.iter().enumerate() {
-            if let Step::Inject { fault, .. } = step {
+            if let Step::Inject(Inject { fault, .. }) = step {
                 let healed = all[place..].iter().any(
-                    |later| matches!(later, Step::Heal { fault: healed, .. } if healed == fault),
+                    |later| matches!(later, Step::Heal(Heal { fault: healed, .. }) if healed == fault),
                 );
                 assert!(healed, "{}: {fault} is never healed", scenario.name);
             }
@@ -121,6 +121,16 @@ fn flatten(steps: &[Step]) -> Vec<&Step> {
         .iter()
         .flat_map(|step| std::iter::once(step).chain(flatten(step.inner())))
         .collect()
+}
+
+#[test]
+fn the_json_of_a_step_has_its_name_and_its_own_arguments() {
+    let scenario = with_steps("expect \"node\" {\non = \"client-1\"\nwithin = \"10s\"\n}").unwrap();
+    let json = serde_json::json!(scenario.steps.last());
+    assert_eq!(json["step"], "expect");
+    assert_eq!(json["when"], "within");
+    assert_eq!(json["time"], 10.0);
+    assert!(json["that"]["node"].is_object(), "{json}");
 }
 
 #[test]
@@ -154,6 +164,9 @@ fn every_word_is_documented_and_every_example_is_valid() {
         };
         let scenario = read.unwrap_or_else(|error| panic!("{}: {error}", form.name));
         assert!(scenario.steps.len() >= 2);
+        let json = serde_json::json!(scenario);
+        let steps = json["steps"].as_array().unwrap();
+        assert!(steps.iter().any(|step| step["step"] == form.name), "{json}");
         if form
             .args
             .iter()
@@ -162,7 +175,7 @@ fn every_word_is_documented_and_every_example_is_valid() {
             assert_eq!(
                 scenario.steps[1].jobs(),
                 ["whoami"],
-                "`{}`: check `jobs:` in `steps!`",
+                "`{}`: check its `Action::jobs`",
                 form.name
             );
         }
@@ -454,7 +467,8 @@ fn job_files_are_read_relative_to_the_scripts_folder() {
         "{message}"
     );
     let read = script("submit {\njob = \"good.nomad.hcl\"\nvariables = { v = \"2\" }\n}");
-    let Some(Step::Submit { name, hcl, .. }) = read.expect("it is right").steps.pop() else {
+    let Some(Step::Submit(Submit { name, hcl, .. })) = read.expect("it is right").steps.pop()
+    else {
         panic!("a submit");
     };
     assert_eq!(name, "good");

@@ -7,8 +7,8 @@ use rehearse_nomad::measure::Measure;
 
 use crate::pick::AgentSelector;
 use crate::report::scheduler::ActionCoverage;
-use crate::step::Step;
 use crate::step::sample_job::SampleJob;
+use crate::step::{Inject, Step};
 
 /// Counts which operator actions Nomad has accepted before, during and after each fault of a soak test.
 #[derive(Default)]
@@ -25,20 +25,20 @@ pub(crate) struct SoakCoverage {
 impl SoakCoverage {
     /// Takes a step that has had its effect.
     pub(crate) fn record(&mut self, step: &Step) {
-        let step = step.plain();
         let fault = match step {
-            Step::Inject {
+            Step::Inject(Inject {
                 fault,
                 on: AgentSelector::Leader,
-            } => Some(format!("`{fault}` of the leader")),
-            Step::Inject { fault, .. } => Some(format!("`{fault}` of a client")),
-            Step::Drain { .. } => Some("`drain` of a client".to_owned()),
+                ..
+            }) => Some(format!("`{fault}` of the leader")),
+            Step::Inject(Inject { fault, .. }) => Some(format!("`{fault}` of a client")),
+            Step::Drain(_) => Some("`drain` of a client".to_owned()),
             _ => None,
         };
         if fault.is_some() {
             (self.fault, self.is_active) = (fault, true);
             self.count("before");
-        } else if step.healed().is_some() {
+        } else if matches!(step, Step::Heal(_)) {
             self.count("during");
             self.is_active = false;
         } else if step.keeps_going() && !self.is_active {
@@ -50,7 +50,7 @@ impl SoakCoverage {
     }
 
     fn action(&mut self, step: &Step) -> Option<&'static str> {
-        if let Some(job) = step.sample_job() {
+        if let Step::SampleJob(job) = step {
             return Some(match self.jobs.insert(job.job.clone(), job.clone()) {
                 None => "submit",
                 Some(old) if old.release != job.release => "destructive update",
@@ -59,15 +59,15 @@ impl SoakCoverage {
             });
         }
         Some(match step {
-            Step::Scale { .. } => "scale",
-            Step::Promote { .. } => "promote",
-            Step::Revert { .. } => "revert",
-            Step::StopJob { job, purge } => {
-                self.jobs.remove(job);
-                if *purge { "purge" } else { "stop" }
+            Step::Scale(_) => "scale",
+            Step::Promote(_) => "promote",
+            Step::Revert(_) => "revert",
+            Step::StopJob(stop) => {
+                self.jobs.remove(&stop.job);
+                if stop.purge { "purge" } else { "stop" }
             }
-            Step::Signal { .. } => "kill a task",
-            Step::Launch { .. } => "force periodic",
+            Step::Signal(_) => "kill a task",
+            Step::Launch(_) => "force periodic",
             _ if step.collects_garbage() => "collect garbage",
             _ => return None,
         })

@@ -448,6 +448,7 @@ mod tests {
     use super::*;
     use crate::report::scheduler::{ACTIONS, situations};
     use crate::soak::coverage::SoakCoverage;
+    use crate::step::Step;
 
     fn plan(seed: u64, seconds: u64) -> SoakPlan {
         SoakPlan {
@@ -500,10 +501,10 @@ mod tests {
         for step in &scenario.steps {
             if step.keeps_going() {
                 just_submitted.clear();
-            } else if let Some(sample) = step.sample_job() {
+            } else if let Step::SampleJob(sample) = step {
                 just_submitted.insert(&sample.job);
-            } else if let crate::step::Step::Promote { job } = step.plain() {
-                assert!(!just_submitted.contains(job), "{job}");
+            } else if let Step::Promote(promote) = step {
+                assert!(!just_submitted.contains(&promote.job), "{promote}");
                 promotions += 1;
             }
         }

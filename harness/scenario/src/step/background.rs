@@ -1,12 +1,18 @@
 //! Starts workloads that run in parallel with the steps, stops them and judges their results.
 
-use super::{BlockLabelKind, Step, StepContext, StepError, StepSyntax};
+use std::fmt;
+
+use serde::Serialize;
+
+use super::{Action, BlockLabelKind, Step, StepContext, StepError, StepSyntax};
+use crate::grammar::Topic;
 use crate::job::http_check::PortCheck;
 use crate::plural::counted;
 use crate::workload::{HttpLoad, RunningWorkload, Workload, WorkloadContext, load, rollout};
 
 pub(super) const START: StepSyntax = StepSyntax {
     name: "start",
+    topic: Topic::Measurements,
     about: "starts a workload, which runs in the background until `stop`",
     label: BlockLabelKind::Workload,
     example: r#"start "load" {
@@ -26,50 +32,129 @@ pub(super) const START: StepSyntax = StepSyntax {
         ) => {
             let mut load = HttpLoad::of_script(job, port, rate, tolerant);
             load.question = PortCheck::Http(request);
-            Step::Load(Box::new(load))
+            Step::Load(StartLoad {
+                load: Box::new(load),
+            })
         }
-        (workload, _) => Step::Start { workload },
+        (workload, _) => Step::Start(Start { workload }),
     },
     ..StepSyntax::USUAL
 };
 
 pub(super) const STOP: StepSyntax = StepSyntax {
     name: "stop",
+    topic: Topic::Measurements,
     about: "stops all workloads and stores their measurements; fails if one of them saw something \
             that must not happen",
     example: "stop {}",
-    build: |_| Step::StopAll,
+    build: |_| Step::StopAll(StopAll),
     ..StepSyntax::USUAL
 };
 
-pub(super) async fn start(scene: &StepContext<'_>, workload: &Workload) -> String {
-    add(scene, None, workload.start_in(context(scene))).await
+/// The step `start`.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Start {
+    pub workload: Workload,
 }
 
-pub(super) async fn start_load(scene: &StepContext<'_>, load: &HttpLoad) -> String {
-    let running = RunningWorkload::start(load, context(scene), |context, not_ready| {
-        tokio::spawn(load::run(context, load.clone(), not_ready))
-    });
-    add(scene, Some(&load.job), running).await
+impl fmt::Display for Start {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "start {}", self.workload)
+    }
 }
 
-pub(super) async fn watch_rollout(scene: &StepContext<'_>, job: &str, prefix: &str) -> String {
-    let what = Workload::Rollout { job: job.into() };
-    let mut own_jobs = scene.inputs.own_jobs();
-    let is_changed = own_jobs.any(|own| own.id == job && own.is_changed);
-    let running = RunningWorkload::start(&what, context(scene), |context, not_ready| {
-        tokio::spawn(rollout::run(
-            context,
-            job.into(),
-            prefix.into(),
-            is_changed,
-            not_ready,
-        ))
-    });
-    add(scene, Some(job), running).await
+impl Action for Start {
+    async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
+        let running = self.workload.start_in(workload_context(context));
+        Ok(add(context, None, running).await)
+    }
+
+    fn jobs(&self) -> Vec<String> {
+        self.workload.job().into_iter().map(str::to_owned).collect()
+    }
+
+    fn job_mut(&mut self) -> Option<&mut String> {
+        match &mut self.workload {
+            Workload::Load { job, .. } | Workload::Rollout { job } => Some(job),
+            _ => None,
+        }
+    }
 }
 
-fn context(scene: &StepContext<'_>) -> WorkloadContext {
+/// Starts a load with a request of its own, or on a service of the user.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct StartLoad {
+    pub load: Box<HttpLoad>,
+}
+
+impl fmt::Display for StartLoad {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "start {}", self.load)
+    }
+}
+
+impl Action for StartLoad {
+    async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
+        let load = &*self.load;
+        let running =
+            RunningWorkload::start(load, workload_context(context), |context, not_ready| {
+                tokio::spawn(load::run(context, load.clone(), not_ready))
+            });
+        Ok(add(context, Some(&load.job), running).await)
+    }
+
+    fn jobs(&self) -> Vec<String> {
+        vec![self.load.job.clone()]
+    }
+
+    fn job_mut(&mut self) -> Option<&mut String> {
+        Some(&mut self.load.job)
+    }
+}
+
+/// Starts to watch the rollout of a job of the user.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct WatchRollout {
+    pub job: String,
+    /// The beginning of the names of its measurements.
+    pub prefix: String,
+}
+
+impl fmt::Display for WatchRollout {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "start watching the rollout of `{}`", self.job)
+    }
+}
+
+impl Action for WatchRollout {
+    async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
+        let Self { job, prefix } = self;
+        let what = Workload::Rollout { job: job.clone() };
+        let mut own_jobs = context.inputs.own_jobs();
+        let is_changed = own_jobs.any(|own| own.id == *job && own.is_changed);
+        let running =
+            RunningWorkload::start(&what, workload_context(context), |context, not_ready| {
+                tokio::spawn(rollout::run(
+                    context,
+                    job.clone(),
+                    prefix.clone(),
+                    is_changed,
+                    not_ready,
+                ))
+            });
+        Ok(add(context, Some(job), running).await)
+    }
+
+    fn jobs(&self) -> Vec<String> {
+        vec![self.job.clone()]
+    }
+
+    fn job_mut(&mut self) -> Option<&mut String> {
+        Some(&mut self.job)
+    }
+}
+
+fn workload_context(scene: &StepContext<'_>) -> WorkloadContext {
     let mut context =
         WorkloadContext::new(&scene.agents, &scene.recorder).at_speed_of(scene.target);
     context.scale_of_limits = scene.scale_of_limits();
@@ -86,20 +171,32 @@ async fn add(context: &StepContext<'_>, job: Option<&str>, mut running: RunningW
     "started".to_owned()
 }
 
-pub(super) async fn stop(context: &StepContext<'_>) -> Result<String, StepError> {
-    let outcomes = context.stop_background().await;
-    for finding in context.losses.take_findings() {
-        context.add_finding(finding);
-    }
+/// The step `stop`.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct StopAll;
 
-    let breaches: Vec<_> = outcomes.iter().flat_map(|all| &all.breaches).collect();
-    if breaches.is_empty() {
-        return Ok(counted(outcomes.len(), "workload") + ", no violation");
+impl fmt::Display for StopAll {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("stop the workloads and check their results")
     }
-    let words: Vec<_> = breaches.iter().map(|breach| breach.what.as_str()).collect();
-    Err(StepError::Failed {
-        why: words.join("; "),
-        // One violation that a slow machine cannot explain is enough.
-        timed: breaches.iter().all(|breach| breach.timed),
-    })
+}
+
+impl Action for StopAll {
+    async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
+        let outcomes = context.stop_background().await;
+        for finding in context.losses.take_findings() {
+            context.add_finding(finding);
+        }
+
+        let breaches: Vec<_> = outcomes.iter().flat_map(|all| &all.breaches).collect();
+        if breaches.is_empty() {
+            return Ok(counted(outcomes.len(), "workload") + ", no violation");
+        }
+        let words: Vec<_> = breaches.iter().map(|breach| breach.what.as_str()).collect();
+        Err(StepError::Failed {
+            why: words.join("; "),
+            // One violation that a slow machine cannot explain is enough.
+            timed: breaches.iter().all(|breach| breach.timed),
+        })
+    }
 }

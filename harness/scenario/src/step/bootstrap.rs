@@ -16,10 +16,8 @@ const INTERVAL: Duration = Duration::from_millis(200);
 impl Step {
     pub(crate) fn bootstraps(&self) -> bool {
         match self {
-            Self::Call(call) | Self::CallAndSave { call, .. } => {
-                call.path.starts_with("/v1/acl/bootstrap")
-            }
-            step => matches!(step, Self::Restore),
+            Self::Call(call) => call.path.starts_with("/v1/acl/bootstrap"),
+            step => matches!(step, Self::Restore(_)),
         }
     }
 }

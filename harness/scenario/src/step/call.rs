@@ -16,12 +16,13 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::error::NOT_IMPLEMENTED;
+use super::time_scale::RunTimes;
 use super::write::{Resend, write};
 use super::{
-    ParsedStepBlock, Step, StepContext, StepError, StepLimit, StepSyntax, json_path, saved,
+    Action, ParsedStepBlock, Step, StepContext, StepError, StepLimit, StepSyntax, json_path, saved,
 };
 use crate::failure_kind::StepFailureKind;
-use crate::grammar::{ArgumentSyntax, ArgumentType};
+use crate::grammar::{ArgumentSyntax, ArgumentType, Topic};
 use crate::mutex::lock;
 use crate::pick::{AgentSelector, agent_names};
 
@@ -34,6 +35,7 @@ const INTERVAL: Duration = Duration::from_millis(200);
 
 pub(super) const FORM: StepSyntax = StepSyntax {
     name: "call",
+    topic: Topic::Checks,
     about: "calls the HTTP API of an agent and checks the response; tries once, unless `within` is given",
     args: &[
         ArgumentSyntax::required(
@@ -136,17 +138,17 @@ pub enum ClientCertificateChoice {
 }
 
 /// A call of the HTTP API, with the expected answer.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct ApiCallStep {
     /// `GET`, `PUT`, `POST` or `DELETE`.
     pub method: String,
     /// The path with its query, e.g. `/v1/jobs`.
     pub path: String,
     /// The request's body.
-    #[serde(skip_serializing_if = "Option::is_none", default)]
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub body: Option<Value>,
     /// The agent to call.
-    #[serde(skip_serializing_if = "Option::is_none", default)]
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub at: Option<AgentSelector>,
     /// The token to send.
     pub token: TokenSent,
@@ -155,14 +157,17 @@ pub struct ApiCallStep {
     /// The expected HTTP status; `None` if TLS should refuse the connection.
     pub status: Option<u16>,
     /// A text that the answer must contain.
-    #[serde(skip_serializing_if = "Option::is_none", default)]
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub contains: Option<String>,
     /// Paths in the JSON answer, with the values that are expected there.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty", default)]
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub check: BTreeMap<String, Value>,
     /// How long to retry.
-    #[serde(skip_serializing_if = "Option::is_none", default)]
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub within: Option<Duration>,
+    /// Names for values of the answer that later steps use, and their paths.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub save: BTreeMap<String, String>,
 }
 
 impl fmt::Display for ApiCallStep {
@@ -198,7 +203,7 @@ fn build(statement: ParsedStepBlock) -> Step {
     let args = &statement.args;
     let refused = args.is_on("refused");
     let status = args.opt_count("status").unwrap_or(200);
-    let call = ApiCallStep {
+    Step::Call(ApiCallStep {
         method: args.opt_text("method").unwrap_or("GET".to_owned()),
         path: args.text("path"),
         body: args.opt_json("body"),
@@ -211,28 +216,35 @@ fn build(statement: ParsedStepBlock) -> Step {
         contains: args.opt_text("contains"),
         check: args.opt_paths("check").unwrap_or_default(),
         within: args.opt_duration("within"),
-    };
-    match args.opt_texts("save") {
-        Some(save) => Step::CallAndSave { call, save },
-        None => Step::Call(call),
-    }
+        save: args.opt_texts("save").unwrap_or_default(),
+    })
 }
 
-pub(super) async fn run(
-    context: &StepContext<'_>,
-    call: &ApiCallStep,
-    save: &BTreeMap<String, String>,
-) -> Result<String, StepError> {
-    let entry = agent_to_call(context, call).await?;
-    let api = client_for_call(context, &entry.api, call).await?;
-    if call.token != TokenSent::Global {
-        return call_until_expected(context, &api, call, save).await;
+impl Action for ApiCallStep {
+    async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
+        let entry = agent_to_call(context, self).await?;
+        let api = client_for_call(context, &entry.api, self).await?;
+        if self.token != TokenSent::Global {
+            return call_until_expected(context, &api, self).await;
+        }
+        let first = context.in_first_region();
+        let (accessor, token) = create_token(&first, "for all regions", true).await?;
+        let result = call_until_expected(context, &api.with_token(token), self).await;
+        delete_token(&first, "deleting the token", &accessor).await?;
+        result
     }
-    let first = context.in_first_region();
-    let (accessor, token) = create_token(&first, "for all regions", true).await?;
-    let result = call_until_expected(context, &api.with_token(token), call, save).await;
-    delete_token(&first, "deleting the token", &accessor).await?;
-    result
+
+    fn jobs(&self) -> Vec<String> {
+        self.named_jobs().into_iter().map(str::to_owned).collect()
+    }
+
+    fn adapt_times(&mut self, times: RunTimes) {
+        self.within = self.within.map(|limit| times.limit(limit));
+    }
+
+    fn states_limit(&self) -> bool {
+        self.within.is_some()
+    }
 }
 
 /// Repeats the call until the answer is as expected, if there is a time limit; otherwise calls once.
@@ -240,7 +252,6 @@ async fn call_until_expected(
     context: &StepContext<'_>,
     api: &Api,
     call: &ApiCallStep,
-    save: &BTreeMap<String, String>,
 ) -> Result<String, StepError> {
     let what = call.to_string();
     let call = &saved::fill_call(context, call);
@@ -251,7 +262,7 @@ async fn call_until_expected(
     let last = Mutex::new(None);
     let look = || async {
         let (status, look) =
-            call_once(api, call, |answer| saved::save(context, save, answer)).await;
+            call_once(api, call, |answer| saved::save(context, &call.save, answer)).await;
         *lock(&last) = status;
         look
     };
@@ -457,6 +468,7 @@ pub(super) mod tests {
             contains: Some("denied".into()),
             check: BTreeMap::new(),
             within: None,
+            save: BTreeMap::new(),
         }
     }
 

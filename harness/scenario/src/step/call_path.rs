@@ -26,7 +26,7 @@ impl ApiCallStep {
     }
 
     /// Returns what stands where the API takes or returns the ID of a job, or the name of its service.
-    pub(super) fn jobs(&self) -> Vec<&str> {
+    pub(super) fn named_jobs(&self) -> Vec<&str> {
         let mut jobs = Vec::from_iter(self.at.as_ref().and_then(|pick| pick.job()));
         if let Some(body) = &self.body {
             jobs.extend(body["Job"]["ID"].as_str().or(body["JobID"].as_str()));

@@ -6,7 +6,7 @@ use std::time::Instant;
 use futures::FutureExt as _;
 use serde_json::Value;
 
-use super::{AddedStep, Step, StepContext};
+use super::{Step, StepContext, When};
 use crate::job::JobName;
 use crate::probe::evidence::EvidenceSubject;
 use crate::probe::{Condition, settled};
@@ -67,18 +67,7 @@ impl StepContext<'_> {
             settled::remember_allocations(self).boxed().await;
         }
 
-        let changes_jobs = matches!(
-            step,
-            Step::Scale { .. }
-                | Step::Revert { .. }
-                | Step::StopJob { .. }
-                | Step::Signal { .. }
-                | Step::PutVariable { .. }
-        ) || matches!(
-            step.carried(),
-            Some(AddedStep::Disturb(_) | AddedStep::Poststop(_))
-        );
-        if changes_jobs {
+        if step.changes_jobs() {
             for job in step.jobs() {
                 self.record_change_of(&job).await;
             }
@@ -93,19 +82,12 @@ impl StepContext<'_> {
 
     /// Records what a step that has passed says about the leader.
     pub(super) fn record_expectation(&self, passed: &Step) {
-        self.lock().changes.has_expected_no_leader = match passed {
-            Step::Never {
-                that: Condition::Leader,
-                ..
-            } => true,
-            Step::Expect { that, .. }
-            | Step::Hold {
-                that: Some(that), ..
-            } => match that {
-                Condition::NoLeader => true,
-                Condition::Leader | Condition::Voters { .. } => false,
-                _ => return,
-            },
+        let Step::Expect(expect) = passed else { return };
+        let is_denied = expect.when == When::Never;
+        self.lock().changes.has_expected_no_leader = match expect.condition() {
+            Some(Condition::Leader) => is_denied,
+            Some(Condition::NoLeader) if !is_denied => true,
+            Some(Condition::Voters { .. }) if !is_denied => false,
             _ => return,
         };
     }

@@ -11,9 +11,9 @@ use tokio::io::AsyncReadExt as _;
 use tokio::process::Command;
 
 use super::check_addresses::Addresses;
-use super::{Step, StepContext, StepError, StepSyntax};
+use super::{Action, Step, StepContext, StepError, StepSyntax};
 use crate::failure_kind::StepFailureKind;
-use crate::grammar::{ArgumentSyntax, ArgumentType};
+use crate::grammar::{ArgumentSyntax, ArgumentType, Topic};
 
 const WITHIN: Duration = Duration::from_secs(300);
 /// How much of the end of its output is kept.
@@ -36,6 +36,7 @@ const WITHOUT_PROXY: &str = r#"export no_proxy="${no_proxy:-$NO_PROXY}" NO_PROXY
 
 pub(super) const FORM: StepSyntax = StepSyntax {
     name: "check",
+    topic: Topic::Checks,
     about: "runs a command on your machine, like [`--check`](job-test-reference.md#your-own-test), and fails \
             unless it exits with 0. It needs `rehearse run --allow-commands`",
     args: &[
@@ -54,10 +55,12 @@ pub(super) const FORM: StepSyntax = StepSyntax {
     example: r#"check {
   command = "./smoke-test.sh"
 }"#,
-    build: |statement| Step::Check {
-        command: statement.args.text("command"),
-        phase: statement.args.opt_choice("phase"),
-        within: statement.args.opt_duration("within").unwrap_or(WITHIN),
+    build: |statement| {
+        Step::Check(Check {
+            command: statement.args.text("command"),
+            phase: statement.args.opt_choice("phase"),
+            within: statement.args.opt_duration("within").unwrap_or(WITHIN),
+        })
     },
     ..StepSyntax::USUAL
 };
@@ -82,9 +85,21 @@ impl fmt::Display for CheckPhase {
     }
 }
 
-impl Step {
-    pub(crate) fn check(command: &str, phase: CheckPhase) -> Self {
-        Self::Check {
+/// The step `check`.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Check {
+    /// The command, for `sh`.
+    pub command: String,
+    /// What the command is told; default: whether there was a fault so far.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub phase: Option<CheckPhase>,
+    #[serde(with = "super::seconds")]
+    pub within: Duration,
+}
+
+impl Check {
+    pub(crate) fn in_phase(command: &str, phase: CheckPhase) -> Self {
+        Self {
             command: command.to_owned(),
             phase: Some(phase),
             within: WITHIN,
@@ -92,63 +107,72 @@ impl Step {
     }
 }
 
-pub(super) async fn run(
-    context: &StepContext<'_>,
-    command: &str,
-    phase: Option<CheckPhase>,
-    within: Duration,
-) -> Result<String, StepError> {
-    let Some(variables) = &context.inputs.command_variables else {
-        let why = "commands on this machine are not allowed".to_owned();
-        return Err(StepError::Inconclusive { why });
-    };
-    let phase = phase.unwrap_or(if context.ledger.ever_touched().is_empty() {
-        CheckPhase::Before
-    } else {
-        CheckPhase::After
-    });
-    let agents = context.agents_to_ask("the addresses of the services")?;
-    let addresses = Addresses::of(context, &agents)
-        .await
-        .map_err(|why| StepError::inconclusive(format!("cannot find the services: {why}")))?;
-    let mut shell = Command::new("sh");
-    shell
-        .args(["-c", &[WITHOUT_PROXY, GUARD].concat(), "sh", command])
-        .arg(Vec::from_iter(addresses.hosts.clone()).join(","))
-        .envs(variables)
-        .envs(address_variables(context, &agents))
-        .envs(&addresses.variables)
-        .env("REHEARSE_PHASE", phase.to_string());
-    let mut output = Vec::new();
-    let status = tokio::time::timeout(within, execute(shell, &mut output)).await;
-    let output = String::from_utf8_lossy(&output);
-    let lines: Vec<&str> = output
-        .lines()
-        .filter(|line| !line.trim().is_empty())
-        .collect();
-    for line in last_lines(&lines, RECORDED_LINES) {
-        context
-            .recorder
-            .record(TimelineEventKind::Note, None, format!("check: {line}"));
+impl fmt::Display for Check {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "check with `{}`", self.command)
     }
-    let shown = match last_lines(&lines, SHOWN_LINES) {
-        [] => String::new(),
-        lines => format!(": {}", lines.join(" / ")),
-    };
-    let (what, kind) = match status {
-        Ok(Ok(status)) if status.success() => return Ok(format!("passed ({phase}){shown}")),
-        Ok(Ok(status)) => (format!("ended with {status}"), StepFailureKind::WrongAnswer),
-        Ok(Err(error)) => {
-            let why = format!("cannot run `sh`: {error}");
+}
+
+impl Action for Check {
+    async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
+        let Some(variables) = &context.inputs.command_variables else {
+            let why = "commands on this machine are not allowed".to_owned();
             return Err(StepError::Inconclusive { why });
+        };
+        let phase = self
+            .phase
+            .unwrap_or(if context.ledger.ever_touched().is_empty() {
+                CheckPhase::Before
+            } else {
+                CheckPhase::After
+            });
+        let agents = context.agents_to_ask("the addresses of the services")?;
+        let addresses = Addresses::of(context, &agents)
+            .await
+            .map_err(|why| StepError::inconclusive(format!("cannot find the services: {why}")))?;
+        let mut shell = Command::new("sh");
+        shell
+            .args(["-c", &[WITHOUT_PROXY, GUARD].concat(), "sh", &self.command])
+            .arg(Vec::from_iter(addresses.hosts.clone()).join(","))
+            .envs(variables)
+            .envs(address_variables(context, &agents))
+            .envs(&addresses.variables)
+            .env("REHEARSE_PHASE", phase.to_string());
+        let mut output = Vec::new();
+        let status = tokio::time::timeout(self.within, execute(shell, &mut output)).await;
+        let output = String::from_utf8_lossy(&output);
+        let lines: Vec<&str> = output
+            .lines()
+            .filter(|line| !line.trim().is_empty())
+            .collect();
+        for line in last_lines(&lines, RECORDED_LINES) {
+            context
+                .recorder
+                .record(TimelineEventKind::Note, None, format!("check: {line}"));
         }
-        Err(_) => (
-            format!("did not end within {within:?}"),
-            StepFailureKind::TooLate,
-        ),
-    };
-    let why = format!("your check ({phase} the fault) {what}{shown}");
-    Err(kind.error(why))
+        let shown = match last_lines(&lines, SHOWN_LINES) {
+            [] => String::new(),
+            lines => format!(": {}", lines.join(" / ")),
+        };
+        let (what, kind) = match status {
+            Ok(Ok(status)) if status.success() => return Ok(format!("passed ({phase}){shown}")),
+            Ok(Ok(status)) => (format!("ended with {status}"), StepFailureKind::WrongAnswer),
+            Ok(Err(error)) => {
+                let why = format!("cannot run `sh`: {error}");
+                return Err(StepError::Inconclusive { why });
+            }
+            Err(_) => (
+                format!("did not end within {:?}", self.within),
+                StepFailureKind::TooLate,
+            ),
+        };
+        let why = format!("your check ({phase} the fault) {what}{shown}");
+        Err(kind.error(why))
+    }
+
+    fn states_limit(&self) -> bool {
+        true
+    }
 }
 
 fn last_lines<'a>(lines: &'a [&'a str], count: usize) -> &'a [&'a str] {

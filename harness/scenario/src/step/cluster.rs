@@ -1,17 +1,19 @@
 //! The exact cluster of a scenario.
 
 use std::collections::BTreeMap;
+use std::fmt;
 
 use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::Target;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
-use super::{ArgumentDependency, Step, StepContext, StepError, StepSyntax};
-use crate::grammar::{ArgumentSyntax, ArgumentType};
+use super::{Action, ArgumentDependency, Step, StepContext, StepError, StepSyntax};
+use crate::grammar::{ArgumentSyntax, ArgumentType, Topic};
 use crate::scenario::agents_per_region;
 
 pub(super) const FORM: StepSyntax = StepSyntax {
     name: "cluster",
+    topic: Topic::Structure,
     about: "as the first step: the exact size and the settings of the cluster, where `needs` is only a minimum. The \
             scenario is skipped on any other cluster",
     args: &[
@@ -33,15 +35,13 @@ pub(super) const FORM: StepSyntax = StepSyntax {
             servers: statement.args.opt_size("servers"),
             clients: statement.args.opt_size("clients"),
             set: statement.args.opt_texts("set").unwrap_or_default(),
-            carried: None,
         })
     },
     ..StepSyntax::USUAL
 };
 
 /// The cluster that a scenario must run on.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct ExactCluster {
     /// The number of servers in each region.
     pub servers: Option<usize>,
@@ -49,13 +49,7 @@ pub struct ExactCluster {
     pub clients: Option<usize>,
     /// Settings of the agents.
     pub set: BTreeMap<String, String>,
-    /// The step that runs instead; see `carrier.rs`.
-    #[serde(rename = "change", default, skip_serializing_if = "Option::is_none")]
-    pub(super) carried: Option<Box<super::AddedStep>>,
 }
-
-// Neither a script nor JSON can give a carried step a NaN.
-impl Eq for ExactCluster {}
 
 impl ExactCluster {
     /// Returns the first thing that a target does not have.
@@ -74,11 +68,21 @@ impl ExactCluster {
     }
 }
 
-pub(super) fn check(context: &StepContext<'_>, wanted: &ExactCluster) -> Result<String, StepError> {
-    match wanted.missing_on(context.target) {
-        Some(what) => Err(StepError::Inconclusive {
-            why: format!("the cluster was not started with {what}"),
-        }),
-        None => Ok("as the scenario says".to_owned()),
+impl fmt::Display for ExactCluster {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("check the cluster's size and settings")
+    }
+}
+
+impl Action for ExactCluster {
+    const CAN_BE_INTERRUPTED: bool = false;
+
+    async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
+        match self.missing_on(context.target) {
+            Some(what) => Err(StepError::Inconclusive {
+                why: format!("the cluster was not started with {what}"),
+            }),
+            None => Ok("as the scenario says".to_owned()),
+        }
     }
 }

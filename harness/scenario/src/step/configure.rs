@@ -9,14 +9,15 @@ use rehearse_nomad::client::{Api, ApiError};
 use rehearse_nomad::finding;
 use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::spec::AgentName;
-use rehearse_nomad::target::{CertificateKind, Signer};
+use rehearse_nomad::target::{Capability, CertificateKind, Signer};
 use serde::{Deserialize, Serialize};
 
+use super::options::StopOptions;
+use super::restart::Restart;
 use super::{
-    AddedStep, ArgumentDependency, Step, StepContext, StepError, StepOptions, StepSyntax,
-    authority, restart, rotate,
+    Action, ArgumentDependency, Step, StepContext, StepError, StepSyntax, authority, rotate,
 };
-use crate::grammar::{ArgumentSyntax, ArgumentType};
+use crate::grammar::{ArgumentSyntax, ArgumentType, Topic};
 use crate::lists::quoted;
 use crate::pick::AgentSelector;
 
@@ -26,6 +27,7 @@ const INTERVAL: Duration = Duration::from_millis(200);
 
 pub(super) const FORM: StepSyntax = StepSyntax {
     name: "configure",
+    topic: Topic::Settings,
     about: "gives agents other settings, or moves them to a second CA. Their tasks keep running. \
             This cannot be undone, so it is skipped with `--cluster`",
     args: &[
@@ -58,21 +60,21 @@ pub(super) const FORM: StepSyntax = StepSyntax {
 }"#,
     build: |statement| {
         let args = &statement.args;
-        let change = Reconfiguration {
+        Step::Configure(Reconfiguration {
             on: AgentSelector::of(args.word("on")),
             set: args.opt_texts("set").unwrap_or_default(),
             reloads: args.opt_text("by").is_some_and(|way| way == "reload"),
             trust: args.opt_choice("trust"),
             new_certificate: args.is_on("new_certificate"),
-        };
-        Step::carrying(AddedStep::Configure(change))
+        })
     },
     ..StepSyntax::USUAL
 };
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Reconfiguration {
-    pub(super) on: AgentSelector,
+/// The step `configure`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Reconfiguration {
+    on: AgentSelector,
     set: BTreeMap<String, String>,
     reloads: bool,
     trust: Option<Trust>,
@@ -95,13 +97,10 @@ pub(super) struct Configured {
     trusting_new: BTreeSet<AgentName>,
 }
 
-impl Step {
-    /// Returns the keys of the agents' configuration that a step `configure` sets.
-    pub fn configured_keys(&self) -> Vec<&str> {
-        match self.carried() {
-            Some(AddedStep::Configure(change)) => change.set.keys().map(String::as_str).collect(),
-            _ => Vec::new(),
-        }
+impl Reconfiguration {
+    /// Returns the keys of the agents' configuration that it sets.
+    pub fn keys(&self) -> impl Iterator<Item = &str> {
+        self.set.keys().map(String::as_str)
     }
 }
 
@@ -128,47 +127,59 @@ impl fmt::Display for Reconfiguration {
     }
 }
 
-impl Step {
-    /// Returns whether it or a step inside leaves the cluster with other settings or servers.
-    pub fn configures(&self) -> bool {
-        matches!(
-            self.carried(),
-            Some(AddedStep::Configure(_) | AddedStep::AddAgent(_) | AddedStep::RemoveServer { .. })
-        ) || self.inner().iter().any(Self::configures)
-    }
-}
+impl Action for Reconfiguration {
+    const DISTURBS: bool = true;
+    const CAN_BE_INTERRUPTED: bool = false;
 
-pub(super) async fn run(
-    context: &StepContext<'_>,
-    change: &Reconfiguration,
-) -> Result<String, StepError> {
-    let picked = context.pick(&change.on).await?;
-    context.record_permanent_change("agents got other settings");
-    let mut changed = write_settings(context, &picked, &change.set).await?;
-    if change.reloads {
-        for agent in &changed {
-            context
-                .unless_cut(reload(context, agent, &change.set))
-                .await?;
+    async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
+        let picked = context.pick(&self.on).await?;
+        context.record_permanent_change("agents got other settings");
+        let mut changed = write_settings(context, &picked, &self.set).await?;
+        if self.reloads {
+            for agent in &changed {
+                context
+                    .unless_cut(reload(context, agent, &self.set))
+                    .await?;
+            }
+        } else if !changed.is_empty() {
+            let restart = Restart {
+                on: AgentSelector::Named(changed.clone()),
+                stop: StopOptions {
+                    within: None,
+                    keep_tasks: true,
+                },
+            };
+            restart.run(context).await?;
+            for agent in &changed {
+                context.unless_cut(wait_for_answer(context, agent)).await?;
+            }
         }
-    } else if !changed.is_empty() {
-        let keeping_tasks = context.with_options(StepOptions {
-            keep_tasks: true,
-            ..StepOptions::default()
-        });
-        restart::run(&keeping_tasks, &AgentSelector::Named(changed.clone())).await?;
-        for agent in &changed {
-            context.unless_cut(wait_for_answer(context, agent)).await?;
+        if self.trust.is_some() || self.new_certificate {
+            change_authority(context, &picked, self).await?;
+            changed = picked;
         }
+        if changed.is_empty() {
+            return Ok("they have these settings already".to_owned());
+        }
+        Ok(format!("changed {}", quoted(&changed)))
     }
-    if change.trust.is_some() || change.new_certificate {
-        change_authority(context, &picked, change).await?;
-        changed = picked;
+
+    fn needs(&self) -> Vec<Capability> {
+        vec![
+            Capability::RealNomad,
+            Capability::Reconfigure,
+            Capability::StopStart,
+            Capability::KeepTasks,
+        ]
     }
-    if changed.is_empty() {
-        return Ok("they have these settings already".to_owned());
+
+    fn agents_mut(&mut self) -> Option<&mut AgentSelector> {
+        Some(&mut self.on)
     }
-    Ok(format!("changed {}", quoted(&changed)))
+
+    fn reconfigures(&self) -> bool {
+        true
+    }
 }
 
 /// Returns the agents whose files have changed.

@@ -23,7 +23,7 @@ use super::inputs::StepInputs;
 use super::jobs::{Registered, RunJob};
 use super::journal::RunJournal;
 use super::slowdown::LoadHistory;
-use super::{ActiveFault, ActiveFaults, StepError, StepOptions, measure_in};
+use super::{ActiveFault, ActiveFaults, StepError, StepPosition, measure_in};
 use crate::fault::{AgentChange, Fault};
 use crate::guard::LiveRunGuard;
 use crate::job::JobName;
@@ -62,8 +62,8 @@ pub struct StepContext<'t> {
     region: Option<String>,
     /// The current agent of a `for_each`.
     each: Option<AgentName>,
-    /// The options of the current step.
-    pub(super) options: StepOptions,
+    /// The position of the current step.
+    pub(super) position: StepPosition,
     pub(super) cut: Cut<'t>,
     /// Must complete before the first fault is injected.
     before_first_fault: Shared<BoxFuture<'t, ()>>,
@@ -148,7 +148,7 @@ impl<'t> StepContext<'t> {
             journal: None,
             region: None,
             each: None,
-            options: StepOptions::default(),
+            position: StepPosition::default(),
             cut: futures::future::pending().boxed().shared(),
             before_first_fault: futures::future::ready(()).boxed().shared(),
             rng: Arc::new(Mutex::new(StdRng::seed_from_u64(seed))),
@@ -284,14 +284,6 @@ impl<'t> StepContext<'t> {
         }
     }
 
-    /// Returns a copy for a step with these options.
-    pub(super) fn with_options(&self, options: StepOptions) -> Self {
-        Self {
-            options,
-            ..self.clone()
-        }
-    }
-
     /// Returns a copy for one of the cluster's regions.
     pub(super) fn in_region(&self, region: &str) -> Self {
         let first = self.target.regions().first().copied() == Some(region);
@@ -312,9 +304,10 @@ impl<'t> StepContext<'t> {
         }
     }
 
-    /// Returns a copy that knows the agents that were added.
-    pub(super) fn with_all_agents(&self) -> Self {
+    /// Returns a copy for the step at this position. It knows the agents that earlier steps have added.
+    pub(super) fn for_step_at(&self, position: StepPosition) -> Self {
         Self {
+            position,
             agents: self
                 .everywhere()
                 .of_region(self.region_of_agents().as_deref()),

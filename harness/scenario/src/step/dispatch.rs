@@ -1,6 +1,7 @@
 //! Starts instances of a parameterized job.
 
 use std::collections::BTreeMap;
+use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
@@ -8,12 +9,12 @@ use futures::stream::{self, StreamExt as _, TryStreamExt as _};
 use rehearse_nomad::client::{Query, segment};
 use rehearse_nomad::poll::{self, PollOutcome};
 use semver::Version;
+use serde::Serialize;
 use uuid::Uuid;
 
-use super::options::with_options;
 use super::write::{Resend, write};
-use super::{Step, StepContext, StepError, StepSyntax};
-use crate::grammar::{ArgumentSyntax, ArgumentType};
+use super::{Action, Step, StepContext, StepError, StepSyntax};
+use crate::grammar::{ArgumentSyntax, ArgumentType, Topic};
 use crate::probe::look::answer;
 
 /// The first version that recognizes a repeated dispatch by its token.
@@ -31,6 +32,7 @@ const INTERVAL: Duration = Duration::from_millis(50);
 
 pub(super) const FORM: StepSyntax = StepSyntax {
     name: "dispatch",
+    topic: Topic::Jobs,
     about: "starts a parameterized job; the jobs this creates are removed at the end of the run",
     args: &[
         ArgumentSyntax::required("job", ArgumentType::Job, "the parameterized job"),
@@ -57,65 +59,97 @@ pub(super) const FORM: StepSyntax = StepSyntax {
   meta = { who = "me" }
 }"#,
     build: |statement| {
-        let step = Step::Dispatch {
+        Step::Dispatch(Dispatch {
             job: statement.args.text("job"),
             meta: statement.args.opt_texts("meta").unwrap_or_default(),
             payload: statement.args.opt_text("payload"),
             times: statement.args.opt_size("times").unwrap_or(1),
-        };
-        with_options(step, &statement.args)
+            paced: statement.args.is_on("paced"),
+        })
     },
     ..StepSyntax::USUAL
 };
 
-pub(super) async fn run(
-    context: &StepContext<'_>,
-    job: &str,
-    meta: &BTreeMap<String, String>,
-    payload: Option<&str>,
-    times: usize,
-) -> Result<String, StepError> {
-    let what = &format!("dispatching `{job}`");
-    let version = Version::parse(&context.target.engine().version);
-    let resend = if version.is_ok_and(|version| version >= DEDUPLICATES_SINCE) {
-        Resend::IfEnded
-    } else {
-        Resend::IfNotApplied
-    };
-    let dispatch_once = |_| async move {
-        let token = &Uuid::new_v4().to_string();
-        let was_sent = AtomicBool::new(false);
-        write(context, what, resend, |api| {
-            let repeated = was_sent.swap(true, Ordering::Relaxed);
-            async move {
-                let child = api.dispatch_job(job, meta, payload, token).await?;
-                // Nomad first stores the new job, then its evaluation. If the leader is lost between the two,
-                // the job is never scheduled (seen with 1.6.5).
-                if repeated {
-                    api.evaluate_job(&child).await?;
-                }
-                Ok(child)
-            }
-        })
-        .await
-    };
-    let mut children: Vec<String> = Vec::new();
-    while children.len() < times {
-        let mut now = times - children.len();
-        if context.options.paced {
-            now = now.min(wait_for_room(context, job).await?);
+/// The step `dispatch`.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Dispatch {
+    pub job: String,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub meta: BTreeMap<String, String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub payload: Option<String>,
+    pub times: usize,
+    /// Whether children are dispatched only as fast as they finish.
+    pub paced: bool,
+}
+
+impl fmt::Display for Dispatch {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "dispatch `{}`", self.job)?;
+        if self.times != 1 {
+            write!(f, " {} times", self.times)?;
         }
-        let dispatches = stream::iter(0..now).map(dispatch_once);
-        children.extend(
-            dispatches
-                .buffered(MAX_CONCURRENT)
-                .try_collect::<Vec<_>>()
-                .await?,
-        );
+        if self.paced {
+            f.write_str(", as fast as they finish")?;
+        }
+        Ok(())
     }
-    match children.as_slice() {
-        [child] => Ok(format!("`{child}` started")),
-        children => Ok(format!("{} children started", children.len())),
+}
+
+impl Action for Dispatch {
+    async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
+        let job = &self.job;
+        let payload = self.payload.as_deref();
+        let what = &format!("dispatching `{job}`");
+        let version = Version::parse(&context.target.engine().version);
+        let resend = if version.is_ok_and(|version| version >= DEDUPLICATES_SINCE) {
+            Resend::IfEnded
+        } else {
+            Resend::IfNotApplied
+        };
+        let dispatch_once = |_| async move {
+            let token = &Uuid::new_v4().to_string();
+            let was_sent = AtomicBool::new(false);
+            write(context, what, resend, |api| {
+                let repeated = was_sent.swap(true, Ordering::Relaxed);
+                async move {
+                    let child = api.dispatch_job(job, &self.meta, payload, token).await?;
+                    // Nomad first stores the new job, then its evaluation. If the leader is lost between the two,
+                    // the job is never scheduled (seen with 1.6.5).
+                    if repeated {
+                        api.evaluate_job(&child).await?;
+                    }
+                    Ok(child)
+                }
+            })
+            .await
+        };
+        let mut children: Vec<String> = Vec::new();
+        while children.len() < self.times {
+            let mut now = self.times - children.len();
+            if self.paced {
+                now = now.min(wait_for_room(context, job).await?);
+            }
+            let dispatches = stream::iter(0..now).map(dispatch_once);
+            children.extend(
+                dispatches
+                    .buffered(MAX_CONCURRENT)
+                    .try_collect::<Vec<_>>()
+                    .await?,
+            );
+        }
+        match children.as_slice() {
+            [child] => Ok(format!("`{child}` started")),
+            children => Ok(format!("{} children started", children.len())),
+        }
+    }
+
+    fn jobs(&self) -> Vec<String> {
+        vec![self.job.clone()]
+    }
+
+    fn job_mut(&mut self) -> Option<&mut String> {
+        Some(&mut self.job)
     }
 }
 

@@ -7,12 +7,12 @@ use std::time::Duration;
 use futures::future::try_join_all;
 use rehearse_nomad::client::Api;
 use rehearse_nomad::client::types::{AllocStub, TaskStatus};
-use rehearse_nomad::poll::PollOutcome;
-use serde::{Deserialize, Serialize};
+use rehearse_nomad::poll::{self, PollOutcome};
+use serde::Serialize;
 use serde_json::json;
 
 use super::write::{Resend, write};
-use super::{AddedStep, Step, StepContext, StepError, hold, operator};
+use super::{Action, StepContext, StepError, operator};
 use crate::job::adapt::{NETWORK_TASK, PROXY_TASK, TemplateChange};
 use crate::plural::counted;
 use crate::probe::look::answer;
@@ -23,8 +23,8 @@ const WATCHED: Duration = Duration::from_secs(3);
 /// Besides the restart that was asked for, a task may crash until the others are back.
 const RESTARTS_MAX: u64 = 3;
 
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Disturbance {
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Disturbance {
     pub(crate) job: String,
     /// The groups whose tasks are restarted.
     pub(crate) groups: Vec<String>,
@@ -33,12 +33,10 @@ pub(crate) struct Disturbance {
     pub(crate) within: Duration,
 }
 
-impl Disturbance {
-    pub(crate) fn into_step(self) -> Step {
-        Step::carrying(AddedStep::Disturb(self))
-    }
+impl Action for Disturbance {
+    const CHANGES_JOBS: bool = true;
 
-    pub(super) async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
+    async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
         let (what, within) = (&self.to_string(), context.allowed(self.within));
         let before = write(context, what, Resend::Always, |api| async move {
             api.job_allocations(&self.job).await
@@ -68,10 +66,16 @@ impl Disturbance {
         try_join_all(restarts).await?;
         let run_again = || context.wait(within, INTERVAL, what, || self.look(context, &tasks));
         run_again().await?;
-        hold::wait(WATCHED).await?;
+        poll::hold(WATCHED).await;
         Ok(run_again().await?)
     }
 
+    fn jobs(&self) -> Vec<String> {
+        vec![self.job.clone()]
+    }
+}
+
+impl Disturbance {
     fn hits(&self, group: &String, task: &str) -> bool {
         self.groups.contains(group) && ![NETWORK_TASK, PROXY_TASK].contains(&task)
             || self

@@ -76,8 +76,11 @@ impl StepContext<'_> {
     /// Returns whether the failure of a step says nothing about the jobs that have not dropped out.
     pub(crate) fn spares_other_jobs(&self, step: &Step) -> bool {
         match step {
-            Step::Parallel { steps } => steps.iter().all(|step| self.spares_other_jobs(step)),
-            Step::StopAll => self.judges_each_job() && !self.lock().has_common_breach,
+            Step::Parallel(parallel) => parallel
+                .steps
+                .iter()
+                .all(|step| self.spares_other_jobs(step)),
+            Step::StopAll(_) => self.judges_each_job() && !self.lock().has_common_breach,
             _ => self.job_of(step).is_some(),
         }
     }

@@ -1,14 +1,16 @@
 //! Runs a command in an agent's container.
 
+use std::fmt;
 use std::time::Duration;
 
 use rehearse_nomad::poll::{PollOutcome, eventually};
 use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::Capability;
+use serde::Serialize;
 
-use super::options::with_options;
-use super::{Step, StepContext, StepError, StepSyntax, saved};
+use super::{Action, Step, StepContext, StepError, StepSyntax, saved};
 use crate::failure_kind::StepFailureKind;
-use crate::grammar::{ArgumentSyntax, ArgumentType};
+use crate::grammar::{ArgumentSyntax, ArgumentType, Topic};
 use crate::lists::quoted;
 use crate::pick::AgentSelector;
 
@@ -16,6 +18,7 @@ const INTERVAL: Duration = Duration::from_millis(500);
 
 pub(super) const FORM: StepSyntax = StepSyntax {
     name: "exec",
+    topic: Topic::Checks,
     about: "runs a command in an agent's container, without a shell, and checks its exit code and output",
     args: &[
         ArgumentSyntax::required("on", ArgumentType::Agents, "in which agent's container"),
@@ -42,42 +45,86 @@ pub(super) const FORM: StepSyntax = StepSyntax {
   contains = "route"
 }"#,
     build: |statement| {
-        let step = Step::Exec {
+        Step::Exec(Exec {
             on: AgentSelector::of(statement.args.word("on")),
             command: statement.args.words("command"),
             exit_code: i64::try_from(statement.args.opt_count("exit_code").unwrap_or(0))
                 .unwrap_or(i64::MAX),
             contains: statement.args.opt_text("contains"),
-        };
-        with_options(step, &statement.args)
+            within: statement.args.opt_duration("within"),
+        })
     },
     ..StepSyntax::USUAL
 };
 
-pub(super) async fn run(
-    context: &StepContext<'_>,
-    on: &AgentSelector,
-    command: &[String],
-    exit_code: i64,
-    contains: Option<&str>,
-) -> Result<String, StepError> {
-    let picked = context.pick(on).await?;
-    let command: Vec<String> = command
-        .iter()
-        .map(|word| saved::fill(context, word))
-        .collect();
-    let contains = contains.map(|text| saved::fill(context, text));
-    let once = || run_once(context, &picked, &command, exit_code, contains.as_deref());
-    let Some(within) = context.options.within else {
-        return once().await;
-    };
-    eventually(context.allowed(within), INTERVAL, "the command", || async {
-        match once().await {
-            Err(StepError::Failed { why, .. }) => PollOutcome::NotYet(why),
-            outcome => PollOutcome::Done(outcome),
+/// The step `exec`.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Exec {
+    pub on: AgentSelector,
+    /// The program and its arguments.
+    pub command: Vec<String>,
+    pub exit_code: i64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub contains: Option<String>,
+    /// How long to try again.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub within: Option<Duration>,
+}
+
+impl fmt::Display for Exec {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "run `{}` on {}", self.command.join(" "), self.on)?;
+        if let Some(limit) = self.within {
+            write!(f, " within {} s", super::seconds::rounded(limit))?;
         }
-    })
-    .await?
+        Ok(())
+    }
+}
+
+impl Action for Exec {
+    async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
+        let picked = context.pick(&self.on).await?;
+        let command: Vec<String> = self
+            .command
+            .iter()
+            .map(|word| saved::fill(context, word))
+            .collect();
+        let contains = self
+            .contains
+            .as_ref()
+            .map(|text| saved::fill(context, text));
+        let once = || {
+            run_once(
+                context,
+                &picked,
+                &command,
+                self.exit_code,
+                contains.as_deref(),
+            )
+        };
+        let Some(within) = self.within else {
+            return once().await;
+        };
+        eventually(context.allowed(within), INTERVAL, "the command", || async {
+            match once().await {
+                Err(StepError::Failed { why, .. }) => PollOutcome::NotYet(why),
+                outcome => PollOutcome::Done(outcome),
+            }
+        })
+        .await?
+    }
+
+    fn needs(&self) -> Vec<Capability> {
+        vec![Capability::Exec]
+    }
+
+    fn agents_mut(&mut self) -> Option<&mut AgentSelector> {
+        Some(&mut self.on)
+    }
+
+    fn states_limit(&self) -> bool {
+        self.within.is_some()
+    }
 }
 
 async fn run_once(

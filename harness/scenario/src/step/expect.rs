@@ -1,19 +1,22 @@
 //! Waits until a condition is true, and measures how long that took. In scripts, the same step can also check
 //! that a condition is always or never true.
 
+use std::fmt;
 use std::time::{Duration, Instant};
 
 use rehearse_nomad::finding::RunFindingKind;
 use rehearse_nomad::measure::Measure;
+use rehearse_nomad::target::Capability;
 use rehearse_nomad::timeline::millis;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use super::reasons::with_reasons;
+use super::time_scale::RunTimes;
 use super::{
-    AddedStep, ArgumentDependency, BlockLabelKind, ParsedStepBlock, Step, StepContext, StepError,
-    StepLimit, StepSyntax, agreement, fresh, hold,
+    Action, ArgumentDependency, BlockLabelKind, ParsedStepBlock, Step, StepContext, StepError,
+    StepLimit, StepSyntax, agreement, fresh, throughout,
 };
-use crate::grammar::{ArgumentSyntax, ArgumentType};
+use crate::grammar::{ArgumentSyntax, ArgumentType, Topic};
 use crate::pick::AgentSelector;
 use crate::probe::{AnyProbe, Condition, Probe};
 
@@ -22,6 +25,7 @@ const INTERVAL: Duration = Duration::from_millis(100);
 
 pub(super) const FORM: StepSyntax = StepSyntax {
     name: "expect",
+    topic: Topic::Checks,
     about: "waits until a probe is true, with [patience](#time-limits) unless a time is given. \
             Agents with an active fault are not asked, unless all servers have one: \
             then those with a fault in the network between agents are asked",
@@ -57,129 +61,197 @@ pub(super) const FORM: StepSyntax = StepSyntax {
 };
 
 /// When a probe must be true.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub(super) enum When {
-    /// Before the step's patience ends.
+pub enum When {
+    /// Before the step's patience ends. A busy machine gets more time.
     Eventually,
+    /// Within the time that the scenario states.
     Within,
     Throughout,
     Never,
 }
 
-impl When {
-    pub(super) fn of(limit: StepLimit) -> Self {
-        match limit {
-            StepLimit::Stated(_) => Self::Within,
-            StepLimit::Patience(_) => Self::Eventually,
-        }
-    }
-
-    fn limit(self, time: Duration) -> StepLimit {
-        match self {
-            Self::Eventually => StepLimit::Patience(time),
-            Self::Within | Self::Throughout | Self::Never => StepLimit::Stated(time),
-        }
-    }
-
-    pub(super) fn describe(self, that: &dyn Probe, time: Duration) -> String {
-        let seconds = super::seconds::rounded(time);
-        match self {
-            Self::Eventually => format!("expect {that}"),
-            Self::Within => format!("expect {that} within {seconds} s"),
-            Self::Throughout => format!("expect {that} for {seconds} s"),
-            Self::Never => format!("expect never {that} for {seconds} s"),
-        }
-    }
+/// The step `expect`.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Expect {
+    pub that: AnyProbe,
+    pub when: When,
+    #[serde(with = "super::seconds")]
+    pub time: Duration,
+    /// The name of the measurement of how long it took, if it is stored.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub measured_as: Option<String>,
 }
 
 fn build(statement: ParsedStepBlock) -> Step {
-    let (that, args) = (statement.probe(), &statement.args);
-    let measured_as = args.opt_text("measured_as");
-    let times = ["within", "throughout", "never"].map(|name| args.opt_duration(name));
+    let that = statement.probe();
+    let times = ["within", "throughout", "never"].map(|name| statement.args.opt_duration(name));
     let (when, time) = match times {
         [Some(time), _, _] => (When::Within, time),
         [_, Some(time), _] => (When::Throughout, time),
         [_, _, Some(time)] => (When::Never, time),
         _ => (When::Eventually, that.get().patience()),
     };
-    match (that.get().released().cloned(), when) {
-        (Some(that), When::Eventually | When::Within) => Step::Expect {
-            that,
-            limit: when.limit(time),
-            measured_as,
-        },
-        (Some(that), When::Never) => Step::Never {
-            that,
-            lasting: time,
-        },
-        (Some(that), When::Throughout) => Step::Hold {
-            that: Some(that),
-            lasting: time,
-        },
-        (None, _) => Step::carrying(AddedStep::Expect {
-            that,
+    let measured_as = statement.args.opt_text("measured_as");
+    Step::Expect(Expect {
+        that,
+        when,
+        time,
+        measured_as,
+    })
+}
+
+impl Expect {
+    pub fn new(that: Condition, when: When, time: Duration) -> Self {
+        Self {
+            that: AnyProbe::Released(that),
             when,
             time,
-            measured_as,
-        }),
+            measured_as: None,
+        }
+    }
+
+    pub fn condition(&self) -> Option<&Condition> {
+        self.that.get().released()
+    }
+
+    /// Returns whether it ends as soon as its probe is true.
+    pub fn waits(&self) -> bool {
+        matches!(self.when, When::Eventually | When::Within)
+    }
+
+    async fn wait(
+        &self,
+        context: &StepContext<'_>,
+        that: &dyn Probe,
+        limit: StepLimit,
+    ) -> Result<String, StepError> {
+        let start = Instant::now();
+        let outcome = wait_until_true(context, that, limit, self.measured_as.as_deref()).await;
+        if outcome.is_err() && self.is_settled() && !context.violations().latest.is_empty() {
+            context.record_wrong_state(limit, start);
+        }
+        outcome
+    }
+
+    fn is_settled(&self) -> bool {
+        matches!(self.that, AnyProbe::Settled(_))
+    }
+}
+
+impl fmt::Display for Expect {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let that = self.that.get();
+        let seconds = super::seconds::rounded(self.time);
+        match self.when {
+            When::Eventually => write!(f, "expect {that}"),
+            When::Within => write!(f, "expect {that} within {seconds} s"),
+            When::Throughout => write!(f, "expect {that} for {seconds} s"),
+            When::Never => write!(f, "expect never {that} for {seconds} s"),
+        }
+    }
+}
+
+impl Action for Expect {
+    async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
+        // The probe's agents are chosen once, so that all checks are about the same ones.
+        let mut that = self.that.clone();
+        if let Some(on) = that.agents_mut() {
+            *on = AgentSelector::Named(context.pick(on).await?);
+        }
+        let that = that.get();
+
+        let seen = match self.when {
+            When::Eventually => {
+                self.wait(context, that, StepLimit::Patience(self.time))
+                    .await?
+            }
+            When::Within => {
+                self.wait(context, that, StepLimit::Stated(self.time))
+                    .await?
+            }
+            When::Throughout => throughout::always(context, that, self.time).await?,
+            When::Never => return throughout::never(context, that, self.time).await,
+        };
+
+        if self.is_settled() {
+            let waits = std::mem::take(&mut context.violations().accepted_waits);
+            for wait in waits {
+                let text = format!("\"expect {that}\" has passed, but {wait}");
+                context.add_finding(RunFindingKind::Warning.with(text));
+            }
+        }
+        Ok(seen)
+    }
+
+    fn needs(&self) -> Vec<Capability> {
+        self.that.get().needs()
+    }
+
+    fn jobs(&self) -> Vec<String> {
+        self.that
+            .get()
+            .jobs()
+            .into_iter()
+            .map(str::to_owned)
+            .collect()
+    }
+
+    fn job_mut(&mut self) -> Option<&mut String> {
+        self.that.job_mut()
+    }
+
+    fn adapt_times(&mut self, times: RunTimes) {
+        if !self.waits() {
+            self.time = times.watched(self.time);
+            return;
+        }
+        self.time = times.limit(self.time);
+        // The user's programs are no faster, so their grace is not shortened.
+        if let Some(Condition::OwnJob { expected, .. }) = self.condition() {
+            let shortened = times.scale_of_limits.allowed(expected.grace);
+            self.time += expected.grace.saturating_sub(shortened);
+        }
+    }
+
+    fn states_limit(&self) -> bool {
+        self.when == When::Within
     }
 }
 
 impl Step {
+    /// Returns the condition of a step `expect`.
+    pub fn condition(&self) -> Option<&Condition> {
+        match self {
+            Self::Expect(expect) => expect.condition(),
+            _ => None,
+        }
+    }
+
+    /// Returns the condition that the step waits for.
+    pub fn awaited(&self) -> Option<&Condition> {
+        match self {
+            Self::Expect(expect) if expect.waits() => expect.condition(),
+            _ => None,
+        }
+    }
+
     /// Returns whether the run continues after this step has found violations.
     pub(crate) fn keeps_going(&self) -> bool {
-        matches!(self.carried(), Some(AddedStep::Expect { that: AnyProbe::Settled(probe), .. }) if probe.keep_going)
+        matches!(self, Self::Expect(Expect { that: AnyProbe::Settled(probe), .. }) if probe.keep_going)
     }
 
     /// Returns whether it or a step inside searches an agent's log, which must then have no lines of other runs.
     pub fn reads_logs(&self) -> bool {
-        matches!(
-            self.carried(),
-            Some(AddedStep::Expect {
-                that: AnyProbe::Log(_),
-                ..
-            })
-        ) || self.inner().iter().any(Self::reads_logs)
+        match self {
+            Self::Expect(expect) => matches!(expect.that, AnyProbe::Log(_)),
+            _ => self.inner().iter().any(Self::reads_logs),
+        }
     }
 }
 
-/// The probe's agents are chosen once, so that all checks are about the same ones.
-pub(super) async fn run_added(
-    context: &StepContext<'_>,
-    that: &AnyProbe,
-    when: When,
-    time: Duration,
-    measured_as: Option<&str>,
-) -> Result<String, StepError> {
-    let mut that = that.clone();
-    if let Some(on) = that.agents_mut() {
-        *on = AgentSelector::Named(context.pick(on).await?);
-    }
-    let outcome = match when {
-        When::Eventually | When::Within => {
-            let (limit, start) = (when.limit(time), Instant::now());
-            let outcome = run(context, that.get(), limit, measured_as).await;
-            if outcome.is_err() && !context.violations().latest.is_empty() {
-                context.record_wrong_state(limit, start);
-            }
-            outcome
-        }
-        When::Throughout => hold::throughout(context, that.get(), time).await,
-        When::Never => hold::never(context, that.get(), time).await,
-    };
-
-    if matches!(that, AnyProbe::Settled(_)) && when != When::Never && outcome.is_ok() {
-        let waits = std::mem::take(&mut context.violations().accepted_waits);
-        for wait in waits {
-            let text = format!("\"expect {}\" has passed, but {wait}", that.get());
-            context.add_finding(RunFindingKind::Warning.with(text));
-        }
-    }
-    outcome
-}
-
-pub(super) async fn run(
+async fn wait_until_true(
     context: &StepContext<'_>,
     that: &dyn Probe,
     limit: StepLimit,

@@ -3,7 +3,7 @@
 use rehearse_nomad::client::Api;
 
 use super::expect::When;
-use super::{AddedStep, ApiCallStep, Step, StepContext};
+use super::{ApiCallStep, Expect, Step, StepContext};
 use crate::job::JobName;
 use crate::probe::{AnyProbe, Condition, deployment};
 
@@ -49,32 +49,28 @@ impl StepContext<'_> {
     }
 
     fn jobs_expected_to_wait(&self, passed: &Step) -> Vec<JobName> {
-        let job = match passed {
-            Step::Call(call) | Step::CallAndSave { call, .. } => return self.jobs_of_call(call),
-            Step::Expect { that, .. }
-            | Step::Hold {
-                that: Some(that), ..
-            } => match exact_count(that) {
-                Some(0) => self.job_of_condition(that),
-                // The count may be that of the other groups.
-                Some(_) => self
-                    .job_of_condition(that)
-                    .filter(|job| self.has_several_groups(job)),
-                None => None,
-            },
-            Step::Never { that, .. } if needs_allocation(that) => self.job_of_condition(that),
-            _ => match passed.carried() {
-                Some(AddedStep::Expect {
-                    that: AnyProbe::Placement(placement),
-                    when: When::Never,
-                    ..
-                }) => placement
+        match passed {
+            Step::Call(call) => self.jobs_of_call(call),
+            Step::Expect(expect) => self.job_of_expectation(expect).into_iter().collect(),
+            _ => Vec::new(),
+        }
+    }
+
+    fn job_of_expectation(&self, expect: &Expect) -> Option<JobName> {
+        if expect.when == When::Never {
+            return match &expect.that {
+                AnyProbe::Placement(placement) => placement
                     .job_on_all_clients(self)
                     .map(|id| self.job_name(id)),
+                AnyProbe::Released(that) if needs_allocation(that) => self.job_of_condition(that),
                 _ => None,
-            },
-        };
-        Vec::from_iter(job)
+            };
+        }
+        let that = expect.condition()?;
+        let count = exact_count(that)?;
+        let job = self.job_of_condition(that)?;
+        // A higher count may be that of the other groups.
+        (count == 0 || self.has_several_groups(&job)).then_some(job)
     }
 
     fn job_of_condition(&self, that: &Condition) -> Option<JobName> {

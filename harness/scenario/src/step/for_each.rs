@@ -1,12 +1,17 @@
 //! Runs steps for one agent after the other, e.g. for a rolling upgrade.
 
-use super::{Step, StepContext, StepError, StepPosition, StepSyntax};
-use crate::grammar::{ArgumentSyntax, ArgumentType};
+use std::fmt;
+
+use serde::Serialize;
+
+use super::{Action, Step, StepContext, StepError, StepSyntax, describe_all};
+use crate::grammar::{ArgumentSyntax, ArgumentType, Topic};
 use crate::lists::quoted;
 use crate::pick::AgentSelector;
 
 pub(super) const FORM: StepSyntax = StepSyntax {
     name: "for_each",
+    topic: Topic::Structure,
     about: "runs its steps for one agent after the other; inside, `each` is the current agent",
     args: &[ArgumentSyntax::required(
         "agents",
@@ -24,26 +29,57 @@ pub(super) const FORM: StepSyntax = StepSyntax {
     within = "60s"
   }
 }"#,
-    build: |statement| Step::ForEach {
-        agents: AgentSelector::of(statement.args.word("agents")),
-        steps: statement.steps,
+    build: |statement| {
+        Step::ForEach(ForEach {
+            agents: AgentSelector::of(statement.args.word("agents")),
+            steps: statement.steps,
+        })
     },
     ..StepSyntax::USUAL
 };
 
-pub(super) async fn run(
-    context: &StepContext<'_>,
-    agents: &AgentSelector,
-    steps: &[Step],
-    place: &StepPosition,
-) -> Result<String, StepError> {
-    let picked = context.pick(agents).await?;
-    for (turn, agent) in picked.iter().enumerate() {
-        let context = context.with_current_agent(agent);
-        for (number, step) in steps.iter().enumerate() {
-            let number = turn * steps.len() + number + 1;
-            step.play(&context, place.inner(number)).await?;
-        }
+/// The step `for_each`.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct ForEach {
+    pub agents: AgentSelector,
+    pub steps: Vec<Step>,
+}
+
+impl fmt::Display for ForEach {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "for each of {}: {}",
+            self.agents,
+            describe_all(&self.steps)
+        )
     }
-    Ok(format!("done for {}", quoted(&picked)))
+}
+
+impl Action for ForEach {
+    const CAN_BE_INTERRUPTED: bool = false;
+
+    async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
+        let picked = context.pick(&self.agents).await?;
+        for (turn, agent) in picked.iter().enumerate() {
+            let context = context.with_current_agent(agent);
+            for (number, step) in self.steps.iter().enumerate() {
+                let number = turn * self.steps.len() + number + 1;
+                step.play(&context, context.position.inner(number)).await?;
+            }
+        }
+        Ok(format!("done for {}", quoted(&picked)))
+    }
+
+    fn agents_mut(&mut self) -> Option<&mut AgentSelector> {
+        Some(&mut self.agents)
+    }
+
+    fn inner(&self) -> &[Step] {
+        &self.steps
+    }
+
+    fn inner_mut(&mut self) -> &mut [Step] {
+        &mut self.steps
+    }
 }

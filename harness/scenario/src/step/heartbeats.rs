@@ -1,13 +1,16 @@
 //! Waits until every client has sent a heartbeat to the current leader. Until then, a new leader does not
 //! notice for 5 minutes that a node is gone.
 
+use std::fmt;
 use std::time::{Duration, Instant};
 
 use futures::future::join_all;
 use rehearse_nomad::directory::AgentWithApi;
 use rehearse_nomad::poll::PollOutcome;
+use serde::Serialize;
 
-use super::{Step, StepContext, StepError, StepSyntax};
+use super::{Action, Step, StepContext, StepError, StepSyntax};
+use crate::grammar::Topic;
 
 /// A client sends a heartbeat every 10 to 20 s, and repeats a failed one after 1 to 30 s.
 pub(super) const LONGEST: Duration = Duration::from_secs(50);
@@ -17,45 +20,62 @@ const INTERVAL: Duration = Duration::from_millis(100);
 
 pub(super) const FORM: StepSyntax = StepSyntax {
     name: "wait_for_heartbeats",
+    topic: Topic::Clients,
     about: "waits until every client without an active fault has sent a heartbeat, which takes up to 20 s, and \
             longer after an election. A new leader gives every node 5 minutes until its first heartbeat \
             (`failover_heartbeat_ttl`), and until then does not notice that a node is gone",
     example: "wait_for_heartbeats {}",
-    build: |_| Step::WaitForHeartbeats,
+    build: |_| Step::WaitForHeartbeats(WaitForHeartbeats),
     ..StepSyntax::USUAL
 };
 
-pub(super) async fn run(context: &StepContext<'_>) -> Result<String, StepError> {
-    let start = Instant::now();
-    let time_scale = context.target.engine().time_scale;
-    let clients = context.untouched();
-    let within = context.allowed(context.scale_of_limits().allowed(WITHIN));
-    let what = "a heartbeat from every client";
-    let silent = context
-        .wait(within, INTERVAL, what, || async {
-            let ages = join_all(clients.clients().map(last_heartbeat)).await;
-            let mut silent = Vec::new();
-            for (name, age) in ages {
-                match age {
-                    Ok(Some(age)) if age < start.elapsed() => {}
-                    Ok(_) => return PollOutcome::NotYet(format!("`{name}` has not sent one yet")),
-                    Err(why) if start.elapsed() < context.allowed(time_scale.exact(LONGEST)) => {
-                        return PollOutcome::NotYet(format!("`{name}` cannot be asked: {why}"));
+/// The step `wait_for_heartbeats`.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct WaitForHeartbeats;
+
+impl fmt::Display for WaitForHeartbeats {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("wait for a heartbeat from every client")
+    }
+}
+
+impl Action for WaitForHeartbeats {
+    async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
+        let start = Instant::now();
+        let time_scale = context.target.engine().time_scale;
+        let clients = context.untouched();
+        let within = context.allowed(context.scale_of_limits().allowed(WITHIN));
+        let what = "a heartbeat from every client";
+        let silent = context
+            .wait(within, INTERVAL, what, || async {
+                let ages = join_all(clients.clients().map(last_heartbeat)).await;
+                let mut silent = Vec::new();
+                for (name, age) in ages {
+                    match age {
+                        Ok(Some(age)) if age < start.elapsed() => {}
+                        Ok(_) => {
+                            return PollOutcome::NotYet(format!("`{name}` has not sent one yet"));
+                        }
+                        Err(why)
+                            if start.elapsed() < context.allowed(time_scale.exact(LONGEST)) =>
+                        {
+                            return PollOutcome::NotYet(format!("`{name}` cannot be asked: {why}"));
+                        }
+                        Err(_) => silent.push(format!("`{name}`")),
                     }
-                    Err(_) => silent.push(format!("`{name}`")),
                 }
-            }
-            PollOutcome::Done(silent)
+                PollOutcome::Done(silent)
+            })
+            .await?;
+        Ok(if silent.is_empty() {
+            "every client has sent one".to_owned()
+        } else {
+            format!(
+                "{} cannot be asked; waited as long as a heartbeat can take",
+                silent.join(", ")
+            )
         })
-        .await?;
-    Ok(if silent.is_empty() {
-        "every client has sent one".to_owned()
-    } else {
-        format!(
-            "{} cannot be asked; waited as long as a heartbeat can take",
-            silent.join(", ")
-        )
-    })
+    }
 }
 
 /// Returns a client's name and how long ago its last successful heartbeat was, by its own clock; `None` if it has not

@@ -1,23 +1,27 @@
 //! Injects a fault into all chosen agents at once.
 
+use std::fmt;
+
 use futures::future::join_all;
 use rehearse_nomad::companion::Product;
 use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{self, Capability};
 use rehearse_nomad::timeline::TimelineEventKind;
+use serde::Serialize;
 
 use super::evidence::{self, Unchecked};
-use super::options::{self, with_options};
-use super::{BlockLabelKind, Step, StepContext, StepError, StepSyntax};
+use super::options::{self, StopOptions};
+use super::{Action, BlockLabelKind, Step, StepContext, StepError, StepSyntax};
 use crate::fault::Fault;
-use crate::grammar::{ArgumentSyntax, ArgumentType};
+use crate::grammar::{ArgumentSyntax, ArgumentType, Topic};
 use crate::lists::quoted;
 use crate::pick::AgentSelector;
 use crate::probe::leader;
 
 pub(super) const FORM: StepSyntax = StepSyntax {
     name: "inject",
+    topic: Topic::Faults,
     about: "breaks the chosen agents, all at once; faults that are still active at the end of the \
             run are undone; an agent can have one network fault at a time; a fault lasts \
             until it is healed, or else the run is inconclusive",
@@ -36,22 +40,60 @@ pub(super) const FORM: StepSyntax = StepSyntax {
   on = leader
 }"#,
     build: |statement| {
-        let (fault, on) = (
-            statement.fault(),
-            AgentSelector::of(statement.args.word("on")),
-        );
-        with_options(Step::Inject { fault, on }, &statement.args)
+        Step::Inject(Inject {
+            fault: statement.fault(),
+            on: AgentSelector::of(statement.args.word("on")),
+            stop: StopOptions::of(&statement.args),
+        })
     },
     ..StepSyntax::USUAL
 };
 
-pub(super) async fn run(
-    context: &StepContext<'_>,
-    fault: Fault,
-    on: &AgentSelector,
-) -> Result<String, StepError> {
-    let picked = context.pick_for_fault(on).await?;
-    inject_into(context, fault, &picked).await
+/// The step `inject`.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Inject {
+    pub fault: Fault,
+    pub on: AgentSelector,
+    #[serde(flatten)]
+    pub stop: StopOptions,
+}
+
+impl Inject {
+    pub fn new(fault: Fault, on: AgentSelector) -> Self {
+        let stop = StopOptions::default();
+        Self { fault, on, stop }
+    }
+}
+
+impl fmt::Display for Inject {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} {}{}", self.fault, self.on, self.stop)
+    }
+}
+
+impl Action for Inject {
+    const DISTURBS: bool = true;
+    const CAN_BE_INTERRUPTED: bool = false;
+
+    async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
+        let picked = context.pick_for_fault(&self.on).await?;
+        inject_into(context, self.fault, &picked, self.stop).await
+    }
+
+    fn needs(&self) -> Vec<Capability> {
+        let mut needs = self.fault.needs().to_vec();
+        needs.extend(self.on.needs());
+        needs.extend(self.stop.needs());
+        needs
+    }
+
+    fn agents_mut(&mut self) -> Option<&mut AgentSelector> {
+        Some(&mut self.on)
+    }
+
+    fn states_limit(&self) -> bool {
+        self.stop.within.is_some()
+    }
 }
 
 /// Injects a fault that stays, and checks its effect at once. Returns the agents.
@@ -71,7 +113,7 @@ pub(crate) async fn inject_and_check(
             why: format!("`{}` has the fault `{fault}` already", active.agent),
         });
     }
-    inject_into(context, fault, &picked).await?;
+    inject_into(context, fault, &picked, StopOptions::default()).await?;
     for agent in &picked {
         evidence::check_agent(context, agent).await;
         if fault == Fault::Restart {
@@ -89,6 +131,7 @@ pub(super) async fn inject_into(
     context: &StepContext<'_>,
     fault: Fault,
     picked: &[AgentName],
+    stop: StopOptions,
 ) -> Result<String, StepError> {
     if let Some(why) = picked
         .iter()
@@ -114,7 +157,7 @@ pub(super) async fn inject_into(
     let injections = join_all(picked.iter().map(|agent| async move {
         let mut unchecked = Unchecked::before(context, fault, agent).await;
         match fault {
-            Fault::Stop => options::stop(context, agent).await?,
+            Fault::Stop => stop.stop(context, agent).await?,
             Fault::Restart => {
                 if target.is_live() && target.capabilities().contains(&Capability::KeepTasks) {
                     // EC2 needs minutes to stop and start a machine, and its node would be down by then.
@@ -122,7 +165,7 @@ pub(super) async fn inject_into(
                         .stop_keeping_tasks(agent, target::STOP_WITHIN)
                         .await?;
                 } else {
-                    options::stop(context, agent).await?;
+                    stop.stop(context, agent).await?;
                 }
                 // Afterwards, the agent looks as before.
                 if let Some(unchecked) = unchecked.take() {

@@ -9,12 +9,11 @@ use rehearse_nomad::journal::JournalError;
 use serde_json::Value;
 
 use super::submitted::replaces_deployment;
-use super::{AddedStep, Step, StepContext, StepError};
+use super::{Expect, Step, StepContext, StepError};
 use crate::failure_kind::StepFailureKind;
 use crate::job::JobName;
 use crate::job::adapt::json::{list, services, text};
 use crate::probe::{AnyProbe, Condition};
-use crate::workload::Workload;
 
 /// A job that must be removed at the end of the run.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -181,19 +180,22 @@ impl StepContext<'_> {
 
     /// Records what a step may have done to the jobs, also if it has failed.
     pub(super) fn note_effect_on_jobs(&self, step: &Step) {
-        let sample = step.sample_job().map(|sample| self.job_name(&sample.job));
+        let sample = match step {
+            Step::SampleJob(sample) => Some(self.job_name(&sample.job)),
+            _ => None,
+        };
         let effect_on = |job: &JobName| match step {
-            Step::StopJob { job: id, .. } if self.job_name(id) == *job => JobLifetime::Stopped,
+            Step::StopJob(stop) if self.job_name(&stop.job) == *job => JobLifetime::Stopped,
             // An older version may be a stopped one.
-            Step::Revert { job: id, .. } if self.job_name(id) == *job => JobLifetime::Unknown,
-            Step::Call(call) | Step::CallAndSave { call, .. } if replaces_deployment(call, job) => {
+            Step::Revert(revert) if self.job_name(&revert.job) == *job => JobLifetime::Unknown,
+            Step::Call(call) if replaces_deployment(call, job) => {
                 if call.method == "DELETE" {
                     JobLifetime::Stopped
                 } else {
                     JobLifetime::Unknown
                 }
             }
-            Step::Restore | Step::Exec { .. } | Step::Check { .. } => JobLifetime::Unknown,
+            Step::Restore(_) | Step::Exec(_) | Step::Check(_) => JobLifetime::Unknown,
             _ => JobLifetime::Lasting,
         };
         for job in &mut self.lock().registered {
@@ -248,48 +250,45 @@ impl StepContext<'_> {
         if !step.inner().is_empty() {
             return Ok((self.in_namespace(&self.home), Cow::Borrowed(step)));
         }
-        let (mut step, mut namespace) = (step.clone(), None);
-        match step.plain_mut() {
-            Step::PutVariable { path, .. } => {
-                let job = path.strip_prefix("nomad/jobs/");
-                if let Some(written) = job.and_then(|rest| rest.split('/').next()) {
-                    // The variable may come before its job, and no path has an `@`.
-                    let name = match written.split_once('@') {
-                        Some((id, namespace)) if !self.target.is_live() => {
-                            JobName::new(namespace, id)
-                        }
-                        _ => self.find_job(written)?,
-                    };
-                    *path = path.replacen(written, &name.id, 1);
-                    namespace = Some(name.namespace);
-                }
+        let mut step = step.clone();
+        let namespace = self.take_namespace(&mut step)?;
+        let context = self.in_namespace(namespace.as_ref().unwrap_or(&self.home));
+        Ok((context, Cow::Owned(step)))
+    }
+
+    /// Replaces the job or service that a step names by its bare ID, and returns its namespace.
+    fn take_namespace(&self, step: &mut Step) -> Result<Option<String>, StepError> {
+        let name = match step {
+            Step::PutVariable(variable) => {
+                let Some(written) = variable.job() else {
+                    return Ok(None);
+                };
+                // The variable may come before its job, and no path has an `@`.
+                let name = match written.split_once('@') {
+                    Some((id, namespace)) if !self.target.is_live() => JobName::new(namespace, id),
+                    _ => self.find_job(written)?,
+                };
+                variable.path = variable.path.replacen(written, &name.id, 1);
+                name
             }
-            Step::Expect {
-                that: Condition::Registered { service, .. },
+            Step::Expect(Expect {
+                that: AnyProbe::Released(Condition::Registered { service, .. }),
                 ..
-            }
-            | Step::Never {
-                that: Condition::Registered { service, .. },
-                ..
-            }
-            | Step::Hold {
-                that: Some(Condition::Registered { service, .. }),
-                ..
-            } => {
+            }) => {
                 let name = self.find_service(service)?;
-                (*service, namespace) = (name.id, Some(name.namespace));
+                service.clone_from(&name.id);
+                name
             }
-            other => {
-                if let Some(job) = job_mut(other) {
-                    let name = self.find_job(job)?;
-                    (*job, namespace) = (name.id, Some(name.namespace));
-                }
+            _ => {
+                let Some(job) = step.job_mut() else {
+                    return Ok(None);
+                };
+                let name = self.find_job(job)?;
+                job.clone_from(&name.id);
+                name
             }
-        }
-        Ok((
-            self.in_namespace(namespace.as_ref().unwrap_or(&self.home)),
-            Cow::Owned(step),
-        ))
+        };
+        Ok(Some(name.namespace))
     }
 }
 
@@ -309,36 +308,6 @@ fn resolve(written: &str, known: &BTreeSet<JobName>, home: &str) -> Result<JobNa
             Err(StepFailureKind::NotFound.error(why))
         }
         (Ok(None), _) => Ok(at_home),
-    }
-}
-
-/// Returns the job that a step names. The steps for the user's own jobs need none, because those share a namespace.
-fn job_mut(step: &mut Step) -> Option<&mut String> {
-    match step {
-        Step::Scale { job, .. }
-        | Step::Promote { job }
-        | Step::PromoteWhenHealthy { job, .. }
-        | Step::Launch { job }
-        | Step::PauseDeployment { job, .. }
-        | Step::Revert { job, .. }
-        | Step::StopJob { job, .. }
-        | Step::Dispatch { job, .. }
-        | Step::Signal { job, .. }
-        | Step::WatchRollout { job, .. }
-        | Step::Start {
-            workload: Workload::Load { job, .. } | Workload::Rollout { job },
-        } => Some(job),
-        Step::Load(load) => Some(&mut load.job),
-        Step::Expect { that, .. }
-        | Step::Never { that, .. }
-        | Step::Hold {
-            that: Some(that), ..
-        } => that.job_mut(),
-        Step::Cluster(cluster) => match cluster.carried.as_deref_mut()? {
-            AddedStep::Expect { that, .. } => AnyProbe::job_mut(that),
-            _ => None,
-        },
-        _ => None,
     }
 }
 

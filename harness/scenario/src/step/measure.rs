@@ -2,15 +2,18 @@
 
 use std::fmt;
 
-use rehearse_nomad::measure::Measure;
+use rehearse_nomad::measure;
+use serde::Serialize;
 
-use super::{ArgumentDependency, BlockLabelKind, Step, StepContext, StepError, StepSyntax};
+use super::time_scale::RunTimes;
+use super::{Action, ArgumentDependency, BlockLabelKind, Step, StepContext, StepError, StepSyntax};
 use crate::failure_kind::StepFailureKind;
-use crate::grammar::{ArgumentSyntax, ArgumentType};
+use crate::grammar::{ArgumentSyntax, ArgumentType, Topic};
 use crate::lists::joined;
 
 pub(super) const FORM: StepSyntax = StepSyntax {
     name: "measure",
+    topic: Topic::Measurements,
     about: "checks a measured number against limits; if it was measured several times, every value must pass",
     label: BlockLabelKind::Measure,
     args: &[
@@ -22,72 +25,94 @@ pub(super) const FORM: StepSyntax = StepSyntax {
     example: r#"measure "leaderless_ms" {
   at_most = "15s"
 }"#,
-    build: |statement| Step::Measure {
-        name: statement.measure(),
-        at_most: statement.args.opt_number("at_most"),
-        at_least: statement.args.opt_number("at_least"),
+    build: |statement| {
+        Step::Measure(Measure {
+            name: statement.measure(),
+            at_most: statement.args.opt_number("at_most"),
+            at_least: statement.args.opt_number("at_least"),
+        })
     },
 };
 
-/// Writes a description of the limits.
-pub(super) fn write_description(
-    f: &mut fmt::Formatter<'_>,
-    name: &str,
-    at_most: Option<f64>,
-    at_least: Option<f64>,
-) -> fmt::Result {
-    write!(f, "expect {name}")?;
-    if let Some(limit) = at_least {
-        write!(f, " at least {limit}")?;
-    }
-    match at_most {
-        Some(limit) => write!(f, " at most {limit}"),
-        None => Ok(()),
+/// The step `measure`.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Measure {
+    pub name: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub at_most: Option<f64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub at_least: Option<f64>,
+}
+
+impl fmt::Display for Measure {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "expect {}", self.name)?;
+        if let Some(limit) = self.at_least {
+            write!(f, " at least {limit}")?;
+        }
+        if let Some(limit) = self.at_most {
+            write!(f, " at most {limit}")?;
+        }
+        Ok(())
     }
 }
 
-pub(super) fn run(
-    context: &StepContext<'_>,
-    name: &str,
-    at_most: Option<f64>,
-    at_least: Option<f64>,
-) -> Result<String, StepError> {
-    if context.losses.has_judged(name) {
-        return Ok(format!("`{name}` is left to `--accept`"));
+impl Action for Measure {
+    async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
+        let Self {
+            name,
+            at_most,
+            at_least,
+        } = self;
+        if context.losses.has_judged(name) {
+            return Ok(format!("`{name}` is left to `--accept`"));
+        }
+
+        let measures = &mut context.lock().measures;
+        let mut limited = Vec::new();
+        for measure in measures.iter_mut().filter(|measure| measure.name == *name) {
+            measure.at_most = at_most.or(measure.at_most);
+            measure.at_least = at_least.or(measure.at_least);
+            limited.push(measure.clone());
+        }
+        if limited.is_empty() {
+            let names = joined(measures.iter().map(|measure| &measure.name));
+            let why = format!("`{name}` was not measured; available measurements: {names}");
+            return Err(StepError::Inconclusive { why });
+        }
+        let values = joined(limited.iter().map(|measure| measure.value));
+        let seen = format!("{name} is {values}");
+        if limited.iter().all(|measure| measure.is_within()) {
+            return Ok(seen);
+        }
+        let mut allowed = Vec::new();
+        allowed.extend(at_least.map(|limit| format!("at least {limit}")));
+        allowed.extend(at_most.map(|limit| format!("at most {limit}")));
+        let mut outside = limited.iter().filter(|measure| !measure.is_within());
+        let kind = if outside.all(is_like_on_slow_machine) {
+            StepFailureKind::TooLate
+        } else {
+            StepFailureKind::BrokenPromise
+        };
+        Err(kind.error(format!("{seen}, expected {}", allowed.join(" and "))))
     }
 
-    let measures = &mut context.lock().measures;
-    let mut limited = Vec::new();
-    for measure in measures.iter_mut().filter(|measure| measure.name == name) {
-        measure.at_most = at_most.or(measure.at_most);
-        measure.at_least = at_least.or(measure.at_least);
-        limited.push(measure.clone());
+    fn adapt_times(&mut self, times: RunTimes) {
+        // The other measurements are counts, which do not depend on the time scale.
+        if self.name.ends_with("_ms") {
+            self.at_most = self.at_most.map(|limit| times.limit_ms(limit));
+            self.at_least = self.at_least.map(|limit| times.scale.exact_ms(limit));
+        }
     }
-    if limited.is_empty() {
-        let names = joined(measures.iter().map(|measure| &measure.name));
-        let why = format!("`{name}` was not measured; available measurements: {names}");
-        return Err(StepError::Inconclusive { why });
+
+    fn states_limit(&self) -> bool {
+        true
     }
-    let values = joined(limited.iter().map(|measure| measure.value));
-    let seen = format!("{name} is {values}");
-    if limited.iter().all(|measure| measure.is_within()) {
-        return Ok(seen);
-    }
-    let mut allowed = Vec::new();
-    allowed.extend(at_least.map(|limit| format!("at least {limit}")));
-    allowed.extend(at_most.map(|limit| format!("at most {limit}")));
-    let mut outside = limited.iter().filter(|measure| !measure.is_within());
-    let kind = if outside.all(is_like_on_slow_machine) {
-        StepFailureKind::TooLate
-    } else {
-        StepFailureKind::BrokenPromise
-    };
-    Err(kind.error(format!("{seen}, expected {}", allowed.join(" and "))))
 }
 
 /// Returns whether a slow machine moves a number in the direction in which it has left its limits. The name may begin
 /// with that of a region or a service.
-fn is_like_on_slow_machine(measure: &Measure) -> bool {
+fn is_like_on_slow_machine(measure: &measure::Measure) -> bool {
     // A healthy leader may be replaced because its messages are late.
     const HIGHER: [&str; 6] = [
         "_ms",

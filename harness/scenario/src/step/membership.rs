@@ -1,18 +1,22 @@
 //! Adds agents to a running cluster, and removes servers for good.
 
 use std::collections::BTreeMap;
+use std::fmt;
 
 use rehearse_nomad::spec::Role;
-use serde::{Deserialize, Serialize};
+use rehearse_nomad::target::Capability;
+use serde::Serialize;
 
-use super::{ActiveFault, AddedStep, Step, StepContext, StepError, StepSyntax, configure, inject};
+use super::options::StopOptions;
+use super::{Action, ActiveFault, Step, StepContext, StepError, StepSyntax, configure, inject};
 use crate::fault::Fault;
-use crate::grammar::{ArgumentSyntax, ArgumentType, KeywordArguments};
+use crate::grammar::{ArgumentSyntax, ArgumentType, KeywordArguments, Topic};
 use crate::lists::quoted;
 use crate::pick::AgentSelector;
 
 pub(super) const ADD_CLIENT: StepSyntax = StepSyntax {
     name: "add_client",
+    topic: Topic::Clients,
     about: "starts one more client; its arguments need real Nomad. This cannot be undone: the next scenario gets a new cluster",
     args: &[
         ArgumentSyntax::optional(
@@ -27,29 +31,23 @@ pub(super) const ADD_CLIENT: StepSyntax = StepSyntax {
         ),
     ],
     example: "add_client {}",
-    build: |statement| match NewAgent::of(Role::Client, &statement.args) {
-        new if new.is_next || !new.set.is_empty() => Step::carrying(AddedStep::AddAgent(new)),
-        _ => Step::AddClient,
-    },
+    build: |statement| Step::AddClient(NewAgent::of(Role::Client, &statement.args)),
     ..StepSyntax::USUAL
 };
 
 pub(super) const ADD_SERVER: StepSyntax = StepSyntax {
     name: "add_server",
+    topic: Topic::Servers,
     about: "starts one more server of real Nomad, up to `server-9`. The files of other agents do not name it. \
             It is skipped with `--cluster`",
     example: "add_server {}",
-    build: |statement| {
-        Step::carrying(AddedStep::AddAgent(NewAgent::of(
-            Role::Server,
-            &statement.args,
-        )))
-    },
+    build: |statement| Step::AddServer(NewAgent::of(Role::Server, &statement.args)),
     ..ADD_CLIENT
 };
 
 pub(super) const REMOVE_SERVER: StepSyntax = StepSyntax {
     name: "remove_server",
+    topic: Topic::Servers,
     about: "stops servers of real Nomad with SIGTERM for good, as when their machines are terminated. Later steps leave \
             them out. It is skipped with `--cluster`",
     args: &[ArgumentSyntax::required(
@@ -59,17 +57,20 @@ pub(super) const REMOVE_SERVER: StepSyntax = StepSyntax {
     )],
     example: "remove_server {\n  on = follower\n}",
     build: |statement| {
-        Step::carrying(AddedStep::RemoveServer {
+        Step::RemoveServer(RemoveServer {
             on: AgentSelector::of(statement.args.word("on")),
         })
     },
     ..StepSyntax::USUAL
 };
 
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(super) struct NewAgent {
-    pub role: Role,
-    pub is_next: bool,
+/// The steps `add_client` and `add_server`.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct NewAgent {
+    #[serde(skip)]
+    role: Role,
+    /// Whether it has the version of `--upgrade-to`.
+    is_next: bool,
     set: BTreeMap<String, String>,
 }
 
@@ -81,9 +82,14 @@ impl NewAgent {
             set: args.opt_texts("set").unwrap_or_default(),
         }
     }
+
+    /// Returns whether it is a client like the others, which simulated clusters can add, too.
+    fn is_ordinary_client(&self) -> bool {
+        self.role == Role::Client && !self.is_next && self.set.is_empty()
+    }
 }
 
-pub(super) async fn add_client(context: &StepContext<'_>) -> Result<String, StepError> {
+async fn add_ordinary_client(context: &StepContext<'_>) -> Result<String, StepError> {
     context.record_permanent_change("a client was added");
     let agent = context.target.add_client().await?;
     context
@@ -92,53 +98,113 @@ pub(super) async fn add_client(context: &StepContext<'_>) -> Result<String, Step
     Ok(format!("`{agent}` has started"))
 }
 
-pub(super) async fn add(context: &StepContext<'_>, new: &NewAgent) -> Result<String, StepError> {
-    context.record_permanent_change(&format!("a {} was added", new.role));
-    configure::warn_if_unsecured(context, &new.set);
-    let agent = context
-        .target
-        .add_agent(new.role, new.is_next, &new.set)
-        .await?;
-    context
-        .ledger
-        .record_new_agent(&agent, context.everywhere());
-    context
-        .lock()
-        .settings
-        .insert(agent.clone(), new.set.clone());
-    if new.is_next {
-        context.lock().on_next_version.insert(agent.clone());
+impl fmt::Display for NewAgent {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "add a {}", self.role)?;
+        if self.is_next {
+            f.write_str(" with the next version")?;
+        }
+        Ok(())
     }
-    if new.is_next || !new.set.is_empty() {
-        context
-            .ledger
-            .record_change(&agent, "its start with its own version or settings");
-    }
-    context
-        .unless_cut(configure::wait_for_answer(context, &agent))
-        .await?;
-    Ok(format!("`{agent}` has started"))
 }
 
-pub(super) async fn remove(
-    context: &StepContext<'_>,
-    on: &AgentSelector,
-) -> Result<String, StepError> {
-    let picked = context.pick(on).await?;
-    let working = context.untouched();
-    for name in &picked {
-        if working.servers().all(|server| server.info.name != *name) {
-            return Err(StepError::inconclusive(format!(
-                "`{name}` cannot be removed: it is not a server without a fault"
-            )));
+impl Action for NewAgent {
+    const CAN_BE_INTERRUPTED: bool = false;
+
+    async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
+        if self.is_ordinary_client() {
+            return add_ordinary_client(context).await;
         }
+
+        context.record_permanent_change(&format!("a {} was added", self.role));
+        configure::warn_if_unsecured(context, &self.set);
+        let agent = context
+            .target
+            .add_agent(self.role, self.is_next, &self.set)
+            .await?;
+        context
+            .ledger
+            .record_new_agent(&agent, context.everywhere());
+        context
+            .lock()
+            .settings
+            .insert(agent.clone(), self.set.clone());
+        if self.is_next {
+            context.lock().on_next_version.insert(agent.clone());
+        }
+        if self.is_next || !self.set.is_empty() {
+            context
+                .ledger
+                .record_change(&agent, "its start with its own version or settings");
+        }
+        context
+            .unless_cut(configure::wait_for_answer(context, &agent))
+            .await?;
+        Ok(format!("`{agent}` has started"))
     }
-    let (names, fault) = (quoted(&picked), Fault::Stop);
-    context.record_permanent_change("a server was removed");
-    inject::inject_into(context, fault, &picked).await?;
-    for agent in picked {
-        context.ledger.record_removal(&agent);
-        context.mark_healed(&ActiveFault { fault, agent });
+
+    fn needs(&self) -> Vec<Capability> {
+        let mut needs = vec![Capability::AddClient];
+        if !self.is_ordinary_client() {
+            needs.push(Capability::RealNomad);
+        }
+        if self.is_next {
+            needs.push(Capability::Upgrade);
+        }
+        needs
     }
-    Ok(format!("removed {names}"))
+
+    fn reconfigures(&self) -> bool {
+        !self.is_ordinary_client()
+    }
+}
+
+/// The step `remove_server`.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct RemoveServer {
+    pub on: AgentSelector,
+}
+
+impl fmt::Display for RemoveServer {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "remove {} for good", self.on)
+    }
+}
+
+impl Action for RemoveServer {
+    const DISTURBS: bool = true;
+    const CAN_BE_INTERRUPTED: bool = false;
+
+    async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
+        let picked = context.pick(&self.on).await?;
+        let working = context.untouched();
+        for name in &picked {
+            if working.servers().all(|server| server.info.name != *name) {
+                return Err(StepError::inconclusive(format!(
+                    "`{name}` cannot be removed: it is not a server without a fault"
+                )));
+            }
+        }
+        let (names, fault) = (quoted(&picked), Fault::Stop);
+        context.record_permanent_change("a server was removed");
+        inject::inject_into(context, fault, &picked, StopOptions::default()).await?;
+        for agent in picked {
+            context.ledger.record_removal(&agent);
+            context.mark_healed(&ActiveFault { fault, agent });
+        }
+        Ok(format!("removed {names}"))
+    }
+
+    /// Only a cluster that can get new agents may lose one, so never a live one.
+    fn needs(&self) -> Vec<Capability> {
+        vec![Capability::RealNomad, Capability::AddClient]
+    }
+
+    fn agents_mut(&mut self) -> Option<&mut AgentSelector> {
+        Some(&mut self.on)
+    }
+
+    fn reconfigures(&self) -> bool {
+        true
+    }
 }

@@ -1,12 +1,13 @@
-//! Arguments that only some scripts give to a step. They are not fields of its variant, because programs that create
-//! steps would then no longer compile.
+//! Arguments that several steps share.
 
+use std::fmt;
 use std::time::Duration;
 
 use rehearse_nomad::spec::AgentName;
-use serde::{Deserialize, Serialize};
+use rehearse_nomad::target::Capability;
+use serde::Serialize;
 
-use super::{Step, StepContext, StepError, goroutines};
+use super::{StepContext, StepError, goroutines};
 use crate::grammar::{ArgumentSyntax, ArgumentType, KeywordArguments};
 
 /// The argument of steps that stop agents.
@@ -29,96 +30,61 @@ pub(super) const OPTIONAL: ArgumentSyntax = ArgumentSyntax::optional(
     "`true`: the run continues if Nomad rejects this, or does not respond",
 );
 
-/// Further arguments of a step.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-#[non_exhaustive]
-pub struct StepOptions {
-    /// How long an agent may take to end after SIGTERM, or a command to succeed.
+/// How a step stops agents.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+pub struct StopOptions {
+    /// How long an agent may take to end after SIGTERM.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub within: Option<Duration>,
-    /// Whether jobs are dispatched only as fast as they finish.
-    pub paced: bool,
     /// Whether the tasks of a client keep running while its agent is stopped.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub keep_tasks: bool,
-    /// Whether Nomad must refuse the job.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub refused: bool,
-    /// Whether the step may fail.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) optional: bool,
 }
 
-impl StepOptions {
-    pub(super) fn excuse(
+impl StopOptions {
+    pub(super) fn of(args: &KeywordArguments) -> Self {
+        Self {
+            within: args.opt_duration("within"),
+            keep_tasks: args.is_on("keep_tasks"),
+        }
+    }
+
+    pub(super) fn needs(self) -> Option<Capability> {
+        self.keep_tasks.then_some(Capability::KeepTasks)
+    }
+
+    /// Returns whether the tasks of this agent keep running.
+    pub(super) fn keeps_tasks(self, context: &StepContext<'_>, agent: &AgentName) -> bool {
+        self.keep_tasks && context.target.runs_tasks(agent)
+    }
+
+    /// Stops an agent with SIGTERM.
+    pub(super) async fn stop(
         self,
         context: &StepContext<'_>,
-        outcome: Result<String, StepError>,
-    ) -> Result<String, StepError> {
-        match outcome {
-            Err(error) if self.optional && !context.is_not_simulated() => {
-                context.lock().has_excused_step = true;
-                Ok(format!("not done: {error}"))
-            }
-            outcome => outcome,
-        }
+        agent: &AgentName,
+    ) -> Result<(), StepError> {
+        let target = context.target;
+        let limit = context.allowed(self.within.unwrap_or(rehearse_nomad::target::STOP_WITHIN));
+        let stop = match self.within {
+            _ if self.keeps_tasks(context, agent) => target.stop_keeping_tasks(agent, limit),
+            Some(_) => target.stop_within(agent, limit),
+            None => target.stop(agent),
+        };
+        goroutines::save_if_killed(context, agent, limit, stop).await?;
+        super::panic::check_stopped(context, agent).await
     }
 }
 
 /// Continues the description of a step.
-impl std::fmt::Display for StepOptions {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+impl fmt::Display for StopOptions {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if let Some(limit) = self.within {
             write!(f, " within {} s", super::seconds::rounded(limit))?;
         }
-        if self.optional {
-            f.write_str(", if possible")?;
+        if self.keep_tasks {
+            f.write_str(", keeping the tasks")?;
         }
-        if self.refused {
-            f.write_str(", and expect a refusal")?;
-        }
-        match (self.paced, self.keep_tasks) {
-            (true, _) => f.write_str(", as fast as they finish"),
-            (_, true) => f.write_str(", keeping the tasks"),
-            _ => Ok(()),
-        }
+        Ok(())
     }
-}
-
-/// Returns whether the current step leaves the tasks of this agent running.
-pub(super) fn keeps_tasks(context: &StepContext<'_>, agent: &AgentName) -> bool {
-    context.options.keep_tasks && context.target.runs_tasks(agent)
-}
-
-/// Returns the step with the options among these arguments.
-pub(super) fn with_options(step: Step, args: &KeywordArguments) -> Step {
-    let options = StepOptions {
-        within: args.opt_duration("within"),
-        paced: args.is_on("paced"),
-        keep_tasks: args.is_on("keep_tasks"),
-        refused: args.is_on("refused"),
-        optional: args.is_on("optional"),
-    };
-    if options == StepOptions::default() {
-        return step;
-    }
-    Step::With {
-        options,
-        inner: Box::new(step),
-    }
-}
-
-/// Stops an agent with SIGTERM, within the limit of the current step.
-pub(super) async fn stop(context: &StepContext<'_>, agent: &AgentName) -> Result<(), StepError> {
-    let target = context.target;
-    let within = context.options.within;
-    let limit = context.allowed(within.unwrap_or(rehearse_nomad::target::STOP_WITHIN));
-    let stop = match within {
-        _ if keeps_tasks(context, agent) => target.stop_keeping_tasks(agent, limit),
-        Some(_) => target.stop_within(agent, limit),
-        None => target.stop(agent),
-    };
-    goroutines::save_if_killed(context, agent, limit, stop).await?;
-    super::panic::check_stopped(context, agent).await
 }

@@ -57,11 +57,7 @@ impl StepContext<'_> {
     /// Chooses the jobs that get marks: those whose output one of these steps searches.
     pub(crate) fn watch_outputs_for(&self, steps: &[&Step]) {
         for step in steps {
-            if let Step::Expect {
-                that: Condition::TaskOutput { job, .. },
-                ..
-            } = step
-            {
+            if let Some(Condition::TaskOutput { job, .. }) = step.awaited() {
                 self.lock().searched_outputs.insert(job.clone());
             }
         }

@@ -1,11 +1,16 @@
 //! Runs steps at the same time and waits for all of them. The worst result counts.
 
-use futures::future::join_all;
+use std::fmt;
 
-use super::{Step, StepContext, StepError, StepPosition, StepSyntax};
+use futures::future::join_all;
+use serde::Serialize;
+
+use super::{Action, Step, StepContext, StepError, StepSyntax, describe_all};
+use crate::grammar::Topic;
 
 pub(super) const FORM: StepSyntax = StepSyntax {
     name: "parallel",
+    topic: Topic::Structure,
     about: "runs its steps at the same time, and waits for all of them",
     steps: true,
     example: r#"parallel {
@@ -16,31 +21,54 @@ pub(super) const FORM: StepSyntax = StepSyntax {
     on = any(client)
   }
 }"#,
-    build: |statement| Step::Parallel {
-        steps: statement.steps,
+    build: |statement| {
+        Step::Parallel(Parallel {
+            steps: statement.steps,
+        })
     },
     ..StepSyntax::USUAL
 };
 
-pub(super) async fn run(
-    context: &StepContext<'_>,
-    steps: &[Step],
-    place: &StepPosition,
-) -> Result<String, StepError> {
-    let playing = steps
-        .iter()
-        .enumerate()
-        .map(|(number, step)| step.play(context, place.inner(number + 1)));
-    let (mut seen, mut errors) = (Vec::new(), Vec::new());
-    for outcome in join_all(playing).await {
-        match outcome {
-            Ok(words) => seen.push(words),
-            Err(error) => errors.push(error),
+/// The step `parallel`.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Parallel {
+    pub steps: Vec<Step>,
+}
+
+impl fmt::Display for Parallel {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "in parallel: {}", describe_all(&self.steps))
+    }
+}
+
+impl Action for Parallel {
+    const CAN_BE_INTERRUPTED: bool = false;
+
+    async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
+        let playing = self
+            .steps
+            .iter()
+            .enumerate()
+            .map(|(number, step)| step.play(context, context.position.inner(number + 1)));
+        let (mut seen, mut errors) = (Vec::new(), Vec::new());
+        for outcome in join_all(playing).await {
+            match outcome {
+                Ok(words) => seen.push(words),
+                Err(error) => errors.push(error),
+            }
+        }
+        match errors.into_iter().min_by_key(rank) {
+            Some(worst) => Err(worst),
+            None => Ok(seen.join("; ")),
         }
     }
-    match errors.into_iter().min_by_key(rank) {
-        Some(worst) => Err(worst),
-        None => Ok(seen.join("; ")),
+
+    fn inner(&self) -> &[Step] {
+        &self.steps
+    }
+
+    fn inner_mut(&mut self) -> &mut [Step] {
+        &mut self.steps
     }
 }
 

@@ -8,7 +8,7 @@ use rehearse_nomad::timeline::TimelineEventKind;
 use super::{Step, StepContext, StepError};
 
 /// The position of a step in a scenario.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StepPosition {
     path: String,
     total: Option<usize>,
@@ -42,50 +42,49 @@ impl std::fmt::Display for StepPosition {
 }
 
 impl Step {
-    async fn run_guarded(
-        &self,
-        context: &StepContext<'_>,
-        place: &StepPosition,
-    ) -> Result<String, StepError> {
+    async fn run_guarded(&self, context: &StepContext<'_>) -> Result<String, StepError> {
         if let Some(guard) = context.guard() {
-            guard.before_step(context, self.plain()).boxed().await?;
+            guard.before_step(context, self).boxed().await?;
         }
-        let mut outcome = self.run(context, place).await;
+        let mut outcome = self.run(context).await;
+        if let Err(error) = &outcome
+            && self.is_optional()
+            && !context.is_not_simulated()
+        {
+            context.lock().has_excused_step = true;
+            outcome = Ok(format!("not done: {error}"));
+        }
         if let Some(guard) = context.guard() {
             if matches!(outcome, Err(StepError::Failed { .. }))
-                && let Some(why) = guard.excuse(context, self.plain()).boxed().await
+                && let Some(why) = guard.excuse(context, self).boxed().await
             {
                 outcome = Err(StepError::Inconclusive { why });
             }
-            guard.after_step(context, self.plain()).boxed().await;
+            guard.after_step(context, self).boxed().await;
         }
         outcome
     }
 
     /// Runs the step in the context of its job, and keeps what later steps must know.
-    async fn run_in(
-        &self,
-        context: &StepContext<'_>,
-        place: &StepPosition,
-    ) -> Result<String, StepError> {
+    async fn run_in(&self, context: &StepContext<'_>) -> Result<String, StepError> {
         // Any other step may rely on the fault. Those in a block are asked themselves.
-        if self.healed().is_none()
+        if !matches!(self, Self::Heal(_))
             && self.inner().is_empty()
             && let Some(why) = context.ledger.ended_fault()
         {
             return Err(StepError::Inconclusive { why });
         }
 
-        context.record_changes_of(self.plain()).boxed().await;
+        context.record_changes_of(self).boxed().await;
         let start = std::time::Instant::now();
         let running = async {
-            let running = Box::pin(self.run_guarded(context, place));
+            let running = Box::pin(self.run_guarded(context));
             match context.job_of(self) {
                 Some(job) => context.for_job(&job, running).await,
                 None => running.await,
             }
         };
-        let outcome = if self.plain().entry().can_be_interrupted() {
+        let outcome = if self.can_be_interrupted() {
             context.unless_cut(running).await
         } else {
             running.await
@@ -93,11 +92,11 @@ impl Step {
         if matches!(outcome, Err(StepError::Failed { timed: true, .. })) {
             context.record_lateness(self, start);
         }
-        context.note_effect_on_jobs(self.plain());
+        context.note_effect_on_jobs(self);
         if outcome.is_ok() {
-            context.settle_submissions(self.plain());
-            context.record_expectation(self.plain());
-            context.record_expected_waits(self.plain()).boxed().await;
+            context.settle_submissions(self);
+            context.record_expectation(self);
+            context.record_expected_waits(self).boxed().await;
         }
         outcome
     }
@@ -109,15 +108,15 @@ impl Step {
         place: StepPosition,
     ) -> BoxFuture<'a, Result<String, StepError>> {
         async move {
-            let context = &context.with_all_agents();
+            let context = &context.for_step_at(place);
             let recorder = &context.recorder;
             recorder.record(
                 TimelineEventKind::StepStarted,
                 None,
-                format!("{place}: {self}"),
+                format!("{}: {self}", context.position),
             );
             let outcome = match context.follow_job(self) {
-                Ok((context, step)) => step.run_in(&context, &place).boxed().await,
+                Ok((context, step)) => step.run_in(&context).boxed().await,
                 Err(error) => Err(error),
             };
             match &outcome {

@@ -5,31 +5,29 @@ use std::time::Duration;
 
 use rehearse_nomad::client::types::{AllocStub, TaskStatus};
 use rehearse_nomad::poll::PollOutcome;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use serde_json::json;
 
 use super::write::{Resend, write};
-use super::{AddedStep, Step, StepContext, StepError};
+use super::{Action, StepContext, StepError};
 use crate::plural::counted;
 use crate::probe::look::answer;
 
 const INTERVAL: Duration = Duration::from_millis(250);
 
 /// The step that stops one allocation of each of a job's groups, and judges the `poststop` tasks that then run.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct PoststopCheck {
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct PoststopCheck {
     pub(crate) job: String,
     pub(crate) groups: Vec<String>,
     #[serde(with = "super::seconds")]
     pub(crate) within: Duration,
 }
 
-impl PoststopCheck {
-    pub(crate) fn into_step(self) -> Step {
-        Step::carrying(AddedStep::Poststop(self))
-    }
+impl Action for PoststopCheck {
+    const CHANGES_JOBS: bool = true;
 
-    pub(super) async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
+    async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
         let (what, job) = (&self.to_string(), &self.job);
         let all = write(context, what, Resend::Always, |api| async move {
             api.job_allocations(job).await
@@ -59,6 +57,12 @@ impl PoststopCheck {
         Ok(seen)
     }
 
+    fn jobs(&self) -> Vec<String> {
+        vec![self.job.clone()]
+    }
+}
+
+impl PoststopCheck {
     /// Checks that these allocations have ended, and that no task that was still waiting has failed.
     async fn look(&self, context: &StepContext<'_>, stopped: &[&AllocStub]) -> PollOutcome<String> {
         let all = answer!(context.agents.job_allocations(&self.job).await);

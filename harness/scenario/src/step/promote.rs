@@ -1,22 +1,26 @@
 //! Promotes the canaries of a job, so that the other instances are updated, too.
 
+use std::fmt;
 use std::time::Duration;
 
 use rehearse_nomad::client::types::{Deployment, DeploymentStatus};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::PollOutcome;
+use serde::Serialize;
 
-use super::options::{OPTIONAL, with_options};
+use super::options::OPTIONAL;
+use super::time_scale::RunTimes;
 use super::write::{Resend, write};
-use super::{Step, StepContext, StepError, StepSyntax};
+use super::{Action, Step, StepContext, StepError, StepSyntax};
 use crate::failure_kind::StepFailureKind;
-use crate::grammar::{ArgumentSyntax, ArgumentType};
+use crate::grammar::{ArgumentSyntax, ArgumentType, Topic};
 use crate::probe::deployment::{in_words, lacks_healthy_canaries, needs_promotion};
 
 const INTERVAL: Duration = Duration::from_millis(200);
 
 pub(super) const FORM: StepSyntax = StepSyntax {
     name: "promote",
+    topic: Topic::Deployments,
     about: "promotes all canaries of the job's newest deployment",
     args: &[
         ArgumentSyntax::required("job", ArgumentType::Job, "the job"),
@@ -26,15 +30,47 @@ pub(super) const FORM: StepSyntax = StepSyntax {
   job = "whoami"
 }"#,
     build: |statement| {
-        let step = Step::Promote {
+        Step::Promote(Promote {
             job: statement.args.text("job"),
-        };
-        with_options(step, &statement.args)
+            optional: statement.args.is_on("optional"),
+        })
     },
     ..StepSyntax::USUAL
 };
 
-pub(super) async fn run(context: &StepContext<'_>, job: &str) -> Result<String, StepError> {
+/// The step `promote`.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Promote {
+    pub job: String,
+    /// Whether the run continues if Nomad rejects it.
+    pub optional: bool,
+}
+
+impl fmt::Display for Promote {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "promote the canaries of `{}`", self.job)
+    }
+}
+
+impl Action for Promote {
+    async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
+        promote(context, &self.job).await
+    }
+
+    fn jobs(&self) -> Vec<String> {
+        vec![self.job.clone()]
+    }
+
+    fn job_mut(&mut self) -> Option<&mut String> {
+        Some(&mut self.job)
+    }
+
+    fn is_optional(&self) -> bool {
+        self.optional
+    }
+}
+
+async fn promote(context: &StepContext<'_>, job: &str) -> Result<String, StepError> {
     if let Some(guard) = context.guard() {
         guard
             .require_own_job(&context.untouched(), job, false)
@@ -58,22 +94,52 @@ pub(super) async fn run(context: &StepContext<'_>, job: &str) -> Result<String, 
     Ok(format!("deployment of version {}", deployment.job_version))
 }
 
-pub(super) async fn when_healthy(
-    context: &StepContext<'_>,
-    job: &str,
-    within: Duration,
-) -> Result<String, StepError> {
-    let what = format!("healthy canaries of `{job}`");
-    let agents = context.agents_to_ask(&what)?;
-    let has_canaries = context
-        .wait(within, INTERVAL, &what, || {
-            current_deployment(&agents, job, look_at_canaries)
-        })
-        .await?;
-    if has_canaries {
-        run(context, job).await
-    } else {
-        Ok("this change needs no canaries".to_owned())
+/// Waits until the canaries of a job are healthy, if it has any, and promotes them.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct PromoteWhenHealthy {
+    pub job: String,
+    /// How long to wait on a calm machine.
+    #[serde(with = "super::seconds")]
+    pub within: Duration,
+}
+
+impl fmt::Display for PromoteWhenHealthy {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "promote the canaries of `{}` when they are healthy",
+            self.job
+        )
+    }
+}
+
+impl Action for PromoteWhenHealthy {
+    async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
+        let job = &self.job;
+        let what = format!("healthy canaries of `{job}`");
+        let agents = context.agents_to_ask(&what)?;
+        let has_canaries = context
+            .wait(self.within, INTERVAL, &what, || {
+                current_deployment(&agents, job, look_at_canaries)
+            })
+            .await?;
+        if has_canaries {
+            promote(context, job).await
+        } else {
+            Ok("this change needs no canaries".to_owned())
+        }
+    }
+
+    fn jobs(&self) -> Vec<String> {
+        vec![self.job.clone()]
+    }
+
+    fn job_mut(&mut self) -> Option<&mut String> {
+        Some(&mut self.job)
+    }
+
+    fn adapt_times(&mut self, times: RunTimes) {
+        self.within = times.limit(self.within);
     }
 }
 

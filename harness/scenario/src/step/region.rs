@@ -1,10 +1,16 @@
 //! Runs steps in one of the cluster's regions: they only choose and ask agents of that region. All other
 //! steps run in the first region.
 
-use super::{BlockLabelKind, Step, StepContext, StepError, StepPosition, StepSyntax};
+use std::fmt;
+
+use serde::Serialize;
+
+use super::{Action, BlockLabelKind, Step, StepContext, StepError, StepSyntax, describe_all};
+use crate::grammar::Topic;
 
 pub(super) const FORM: StepSyntax = StepSyntax {
     name: "region",
+    topic: Topic::Structure,
     about: "runs its steps in this region: they choose and ask only its agents. Measurements of \
             workloads started inside begin with the region's name, e.g. `west_leaderless_ms`. Steps \
             outside belong to the first region of `needs`",
@@ -18,9 +24,11 @@ pub(super) const FORM: StepSyntax = StepSyntax {
     within = "15s"
   }
 }"#,
-    build: |statement| Step::InRegion {
-        region: statement.region(),
-        steps: statement.steps,
+    build: |statement| {
+        Step::InRegion(InRegion {
+            region: statement.region(),
+            steps: statement.steps,
+        })
     },
     ..StepSyntax::USUAL
 };
@@ -33,15 +41,42 @@ pub fn measure_in(region: Option<&str>, name: &str) -> String {
     }
 }
 
-pub(super) async fn run(
-    context: &StepContext<'_>,
-    region: &str,
-    steps: &[Step],
-    place: &StepPosition,
-) -> Result<String, StepError> {
-    let there = context.in_region(region);
-    for (number, step) in steps.iter().enumerate() {
-        step.play(&there, place.inner(number + 1)).await?;
+/// The step `region`.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct InRegion {
+    pub region: String,
+    pub steps: Vec<Step>,
+}
+
+impl fmt::Display for InRegion {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "in region `{}`: {}",
+            self.region,
+            describe_all(&self.steps)
+        )
     }
-    Ok(format!("done in region `{region}`"))
+}
+
+impl Action for InRegion {
+    const CAN_BE_INTERRUPTED: bool = false;
+
+    async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
+        let Self { region, steps } = self;
+        let there = context.in_region(region);
+        for (number, step) in steps.iter().enumerate() {
+            step.play(&there, context.position.inner(number + 1))
+                .await?;
+        }
+        Ok(format!("done in region `{region}`"))
+    }
+
+    fn inner(&self) -> &[Step] {
+        &self.steps
+    }
+
+    fn inner_mut(&mut self) -> &mut [Step] {
+        &mut self.steps
+    }
 }

@@ -1,13 +1,19 @@
 //! Stops agents cleanly and starts them again, e.g. as in an upgrade.
 
-use super::options::{KEEP_TASKS, STOP_WITHIN, with_options};
-use super::{Step, StepContext, StepError, StepSyntax, inject};
+use std::fmt;
+
+use rehearse_nomad::target::Capability;
+use serde::Serialize;
+
+use super::options::{KEEP_TASKS, STOP_WITHIN, StopOptions};
+use super::{Action, Step, StepContext, StepError, StepSyntax, inject};
 use crate::fault::Fault;
-use crate::grammar::{ArgumentSyntax, ArgumentType};
+use crate::grammar::{ArgumentSyntax, ArgumentType, Topic};
 use crate::pick::AgentSelector;
 
 pub(super) const FORM: StepSyntax = StepSyntax {
     name: "restart",
+    topic: Topic::Faults,
     about: "stops agents with SIGTERM and starts them again at once; there is nothing to heal, and \
             later steps treat them like any other agent",
     args: &[
@@ -19,20 +25,53 @@ pub(super) const FORM: StepSyntax = StepSyntax {
   on = leader
 }"#,
     build: |statement| {
-        let on = AgentSelector::of(statement.args.word("on"));
-        with_options(Step::Restart { on }, &statement.args)
+        Step::Restart(Restart {
+            on: AgentSelector::of(statement.args.word("on")),
+            stop: StopOptions::of(&statement.args),
+        })
     },
     ..StepSyntax::USUAL
 };
 
-pub(super) async fn run(
-    context: &StepContext<'_>,
-    on: &AgentSelector,
-) -> Result<String, StepError> {
-    let picked = context.pick_for_fault(on).await?;
-    let seen = inject::inject_into(context, Fault::Restart, &picked).await?;
-    for agent in &picked {
-        context.mark_restarted(agent);
+/// The step `restart`.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Restart {
+    pub on: AgentSelector,
+    #[serde(flatten)]
+    pub stop: StopOptions,
+}
+
+impl fmt::Display for Restart {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "stop and start {}{}", self.on, self.stop)
     }
-    Ok(seen)
+}
+
+impl Action for Restart {
+    const DISTURBS: bool = true;
+    const CAN_BE_INTERRUPTED: bool = false;
+
+    async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
+        let picked = context.pick_for_fault(&self.on).await?;
+        let seen = inject::inject_into(context, Fault::Restart, &picked, self.stop).await?;
+        for agent in &picked {
+            context.mark_restarted(agent);
+        }
+        Ok(seen)
+    }
+
+    fn needs(&self) -> Vec<Capability> {
+        let mut needs = Fault::Restart.needs().to_vec();
+        needs.extend(self.on.needs());
+        needs.extend(self.stop.needs());
+        needs
+    }
+
+    fn agents_mut(&mut self) -> Option<&mut AgentSelector> {
+        Some(&mut self.on)
+    }
+
+    fn states_limit(&self) -> bool {
+        self.stop.within.is_some()
+    }
 }

@@ -1,5 +1,6 @@
 //! Rotates keys and certificates while the cluster works.
 
+use std::fmt;
 use std::time::Duration;
 
 use base64::Engine as _;
@@ -7,12 +8,13 @@ use base64::prelude::BASE64_STANDARD as BASE64;
 use rehearse_nomad::client::{Api, ApiError};
 use rehearse_nomad::poll::{self, PollOutcome};
 use rehearse_nomad::spec::AgentName;
-use rehearse_nomad::target::CertificateKind;
+use rehearse_nomad::target::{Capability, CertificateKind};
+use serde::Serialize;
 
 use super::write::{Resend, write};
-use super::{Step, StepContext, StepError, StepSyntax};
+use super::{Action, Step, StepContext, StepError, StepSyntax};
 use crate::fault::AgentChange;
-use crate::grammar::{ArgumentSyntax, ArgumentType};
+use crate::grammar::{ArgumentSyntax, ArgumentType, Topic};
 use crate::lists::quoted;
 use crate::pick::AgentSelector;
 use crate::probe::look::{answer, answered, done_if};
@@ -26,15 +28,17 @@ const INTERVAL: Duration = Duration::from_millis(200);
 
 pub(super) const GOSSIP_KEY: StepSyntax = StepSyntax {
     name: "rotate_gossip_key",
+    topic: Topic::Settings,
     about: "replaces the servers' gossip key: installs the new one, switches to it, removes the old \
             one, and updates their configuration",
     example: "rotate_gossip_key {}",
-    build: |_| Step::RotateGossipKey,
+    build: |_| Step::RotateGossipKey(RotateGossipKey),
     ..StepSyntax::USUAL
 };
 
 pub(super) const CERTIFICATE: StepSyntax = StepSyntax {
     name: "rotate_certificate",
+    topic: Topic::Settings,
     about: "gives agents new certificates from the same CA; they load them on SIGHUP, without a restart",
     args: &[ArgumentSyntax::required(
         "on",
@@ -44,58 +48,97 @@ pub(super) const CERTIFICATE: StepSyntax = StepSyntax {
     example: r#"rotate_certificate {
   on = leader
 }"#,
-    build: |statement| Step::RotateCertificate {
-        on: AgentSelector::of(statement.args.word("on")),
+    build: |statement| {
+        Step::RotateCertificate(RotateCertificate {
+            on: AgentSelector::of(statement.args.word("on")),
+        })
     },
     ..StepSyntax::USUAL
 };
 
 pub(super) const ROOT_KEY: StepSyntax = StepSyntax {
     name: "rotate_root_key",
+    topic: Topic::Settings,
     about: "makes a new root key, which signs allocations and encrypts variables; does nothing \
             before Nomad 1.4, which has no root keys",
     example: "rotate_root_key {}",
-    build: |_| Step::RotateRootKey,
+    build: |_| Step::RotateRootKey(RotateRootKey),
     ..StepSyntax::USUAL
 };
 
-pub(super) async fn root_key(context: &StepContext<'_>) -> Result<String, StepError> {
-    let rotate = |api: Api| async move {
-        match api.rotate_root_key().await {
-            Ok(()) => Ok("a new root key is active".to_owned()),
-            Err(ApiError::Status { status: 404, .. }) => Ok("this Nomad has no root keys".into()),
-            Err(error) => Err(error),
-        }
-    };
-    write(context, "rotating the root key", Resend::Always, rotate).await
+/// The step `rotate_root_key`.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct RotateRootKey;
+
+impl fmt::Display for RotateRootKey {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("rotate the root key")
+    }
 }
 
-pub(super) async fn gossip_key(context: &StepContext<'_>) -> Result<String, StepError> {
-    let old = context.target.gossip_key();
-    let old = old.ok_or_else(|| StepError::inconclusive("the cluster's gossip key is unknown"))?;
-    let new = BASE64.encode(rand::random::<[u8; 32]>());
-    for (verb, key) in [("install", &new), ("use", &new), ("remove", &old)] {
-        let what = format!("gossip key: {verb}");
-        // Repeating `install` and `use` changes nothing, but a repeated `remove` fails because the key is
-        // gone.
-        let resend = if verb == "remove" {
-            Resend::IfNotApplied
-        } else {
-            Resend::Always
+impl Action for RotateRootKey {
+    const DISTURBS: bool = true;
+
+    async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
+        let rotate = |api: Api| async move {
+            match api.rotate_root_key().await {
+                Ok(()) => Ok("a new root key is active".to_owned()),
+                Err(ApiError::Status { status: 404, .. }) => {
+                    Ok("this Nomad has no root keys".into())
+                }
+                Err(error) => Err(error),
+            }
         };
-        write(context, &what, resend, |api| async move {
-            api.change_gossip_keys(verb, key).await
-        })
-        .await?;
+        write(context, "rotating the root key", Resend::Always, rotate).await
     }
-    let seen = wait_for_new_gossip_key(context, &new).await?;
-    // All regions share one gossip network.
-    for server in context.everywhere().servers() {
-        let name = &server.info.name;
-        context.target.give_gossip_key(name, &new, false).await?;
+}
+
+/// The step `rotate_gossip_key`.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct RotateGossipKey;
+
+impl fmt::Display for RotateGossipKey {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("rotate the gossip key")
     }
-    context.target.keep_gossip_key(&new).await?;
-    Ok(seen)
+}
+
+impl Action for RotateGossipKey {
+    const DISTURBS: bool = true;
+    const CAN_BE_INTERRUPTED: bool = false;
+
+    async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
+        let old = context.target.gossip_key();
+        let old =
+            old.ok_or_else(|| StepError::inconclusive("the cluster's gossip key is unknown"))?;
+        let new = BASE64.encode(rand::random::<[u8; 32]>());
+        for (verb, key) in [("install", &new), ("use", &new), ("remove", &old)] {
+            let what = format!("gossip key: {verb}");
+            // Repeating `install` and `use` changes nothing, but a repeated `remove` fails because the key is
+            // gone.
+            let resend = if verb == "remove" {
+                Resend::IfNotApplied
+            } else {
+                Resend::Always
+            };
+            write(context, &what, resend, |api| async move {
+                api.change_gossip_keys(verb, key).await
+            })
+            .await?;
+        }
+        let seen = wait_for_new_gossip_key(context, &new).await?;
+        // All regions share one gossip network.
+        for server in context.everywhere().servers() {
+            let name = &server.info.name;
+            context.target.give_gossip_key(name, &new, false).await?;
+        }
+        context.target.keep_gossip_key(&new).await?;
+        Ok(seen)
+    }
+
+    fn needs(&self) -> Vec<Capability> {
+        vec![Capability::Reconfigure]
+    }
 }
 
 /// Waits until all servers have only this key.
@@ -124,13 +167,35 @@ async fn wait_for_new_gossip_key(
     Ok(seen)
 }
 
-pub(super) async fn certificate(
-    context: &StepContext<'_>,
-    on: &AgentSelector,
-) -> Result<String, StepError> {
-    let picked = context.pick(on).await?;
-    renew_certificates(context, &picked).await?;
-    Ok(format!("new certificates on {}", quoted(&picked)))
+/// The step `rotate_certificate`.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct RotateCertificate {
+    pub on: AgentSelector,
+}
+
+impl fmt::Display for RotateCertificate {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "rotate the certificate of {}", self.on)
+    }
+}
+
+impl Action for RotateCertificate {
+    const DISTURBS: bool = true;
+    const CAN_BE_INTERRUPTED: bool = false;
+
+    async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
+        let picked = context.pick(&self.on).await?;
+        renew_certificates(context, &picked).await?;
+        Ok(format!("new certificates on {}", quoted(&picked)))
+    }
+
+    fn needs(&self) -> Vec<Capability> {
+        vec![Capability::Reconfigure]
+    }
+
+    fn agents_mut(&mut self) -> Option<&mut AgentSelector> {
+        Some(&mut self.on)
+    }
 }
 
 /// Gives agents new certificates, one after the other.

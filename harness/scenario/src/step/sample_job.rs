@@ -1,12 +1,13 @@
 //! Submits a job that is described by a few traits. It is built for the cluster's version of Nomad, so that one scenario
 //! runs on a version with a bug and on the one that fixes it.
 
+use rehearse_nomad::target::Capability;
 use semver::Version;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::{AddedStep, Step, StepContext, StepError, StepSyntax};
-use crate::grammar::{ArgumentSyntax, ArgumentType, KeywordArguments};
+use super::{Action, Step, StepContext, StepError, StepSyntax};
+use crate::grammar::{ArgumentSyntax, ArgumentType, KeywordArguments, Topic};
 
 pub(crate) const GROUPS: [&str; 2] = ["a", "b"];
 const SECOND: u64 = 1_000_000_000;
@@ -14,6 +15,7 @@ const SMALL_CPU: u64 = 20;
 
 pub(super) const FORM: StepSyntax = StepSyntax {
     name: "sample_job",
+    topic: Topic::Jobs,
     about: "on a local cluster of real Nomad, submits a job whose tasks only sleep, or a new version of it. Its timers \
             are short, and what the version of Nomad lacks is left out",
     args: &[
@@ -92,7 +94,7 @@ pub(super) const FORM: StepSyntax = StepSyntax {
         ),
     ],
     example: "sample_job {\n  job   = \"web\"\n  count = 3\n}",
-    build: |statement| Step::carrying(AddedStep::SampleJob(SampleJob::of(&statement.args))),
+    build: |statement| Step::SampleJob(SampleJob::of(&statement.args)),
     ..StepSyntax::USUAL
 };
 
@@ -128,25 +130,46 @@ pub(crate) enum SampleTaskLifecycle {
 }
 
 /// Its fields are serialized as the arguments of [`FORM`].
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(crate) struct SampleJob {
-    pub job: String,
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+pub struct SampleJob {
+    pub(crate) job: String,
     #[serde(rename = "type")]
-    pub job_type: JobType,
-    pub count: Option<u64>,
-    pub second_group: bool,
-    pub release: Option<u64>,
-    pub tag: Option<u64>,
-    pub cpu: Option<u64>,
-    pub max_parallel: Option<u64>,
-    pub canary: Option<u64>,
-    pub auto_promote: bool,
-    pub restarts: bool,
-    pub disconnect: Option<DisconnectStrategy>,
-    pub lifecycle: Option<SampleTaskLifecycle>,
-    pub distinct_hosts: bool,
-    pub only_on: Option<String>,
-    pub prefers: Option<String>,
+    pub(crate) job_type: JobType,
+    pub(crate) count: Option<u64>,
+    pub(crate) second_group: bool,
+    pub(crate) release: Option<u64>,
+    pub(crate) tag: Option<u64>,
+    pub(crate) cpu: Option<u64>,
+    pub(crate) max_parallel: Option<u64>,
+    pub(crate) canary: Option<u64>,
+    pub(crate) auto_promote: bool,
+    pub(crate) restarts: bool,
+    pub(crate) disconnect: Option<DisconnectStrategy>,
+    pub(crate) lifecycle: Option<SampleTaskLifecycle>,
+    pub(crate) distinct_hosts: bool,
+    pub(crate) only_on: Option<String>,
+    pub(crate) prefers: Option<String>,
+}
+
+impl Action for SampleJob {
+    async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
+        let version = context
+            .target
+            .engine()
+            .version
+            .parse()
+            .map_err(StepError::inconclusive)?;
+        super::submit::register(context, &self.job, &self.for_api(&version)).await
+    }
+
+    /// The plan for a live cluster cannot announce the job, and only local clusters can add clients.
+    fn needs(&self) -> Vec<Capability> {
+        vec![Capability::RealNomad, Capability::AddClient]
+    }
+
+    fn jobs(&self) -> Vec<String> {
+        vec![self.job.clone()]
+    }
 }
 
 impl SampleJob {
@@ -179,16 +202,6 @@ impl SampleJob {
             .map(|arg| (arg.name, &fields[arg.name]));
         let set = all.filter(|(_, value)| !matches!(value, Value::Null | Value::Bool(false)));
         set.map(|(name, value)| (name, value.to_string())).collect()
-    }
-
-    pub(super) async fn submit(&self, context: &StepContext<'_>) -> Result<String, StepError> {
-        let version = context
-            .target
-            .engine()
-            .version
-            .parse()
-            .map_err(StepError::inconclusive)?;
-        super::submit::register(context, &self.job, &self.for_api(&version)).await
     }
 
     fn is_batch(&self) -> bool {
@@ -331,14 +344,5 @@ impl std::fmt::Display for SampleJob {
             self.job,
             crate::lists::joined(traits)
         )
-    }
-}
-
-impl Step {
-    pub(crate) fn sample_job(&self) -> Option<&SampleJob> {
-        match self.carried()? {
-            AddedStep::SampleJob(job) => Some(job),
-            _ => None,
-        }
     }
 }

@@ -2,15 +2,10 @@
 
 use std::time::Duration;
 
-use serde::{Deserialize, Deserializer, Serializer};
+use serde::Serializer;
 
 pub(super) fn serialize<S: Serializer>(value: &Duration, s: S) -> Result<S::Ok, S::Error> {
     s.serialize_f64(value.as_secs_f64())
-}
-
-pub(super) fn deserialize<'de, D: Deserializer<'de>>(d: D) -> Result<Duration, D::Error> {
-    let seconds = f64::deserialize(d)?;
-    Duration::try_from_secs_f64(seconds).map_err(serde::de::Error::custom)
 }
 
 /// Returns seconds for a sentence: to a tenth, or to a thousandth if that would hide too much.
@@ -22,7 +17,7 @@ pub(super) fn rounded(duration: Duration) -> f64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::step::Step;
+    use crate::step::Hold;
 
     #[test]
     fn a_step_names_a_rounded_time() {
@@ -32,14 +27,7 @@ mod tests {
             (90_000, "wait 30 s"),
         ] {
             let lasting = Duration::from_millis(millis) / 3;
-            assert_eq!(
-                Step::Hold {
-                    that: None,
-                    lasting
-                }
-                .to_string(),
-                expected
-            );
+            assert_eq!(Hold { lasting }.to_string(), expected);
         }
     }
 }

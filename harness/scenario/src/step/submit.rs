@@ -1,21 +1,24 @@
 //! Registers a job from its text. The cluster parses it, so that each version of Nomad applies its own
 //! syntax.
 
+use std::fmt;
+
 use rehearse_nomad::client::types::JobRegistered;
 use rehearse_nomad::client::{Api, ApiError};
+use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::error::NOT_IMPLEMENTED;
-use super::options::with_options;
 use super::write::{Resend, write};
-use super::{Step, StepContext, StepError, StepSyntax};
+use super::{Action, Step, StepContext, StepError, StepSyntax};
 use crate::failure_kind::StepFailureKind;
-use crate::grammar::{ArgumentSyntax, ArgumentType};
+use crate::grammar::{ArgumentSyntax, ArgumentType, Topic};
 use crate::guard::JobOwnership;
-use crate::scenario::is_built_in_job;
+use crate::scenario::{is_built_in_job, job_id};
 
 pub(super) const FORM: StepSyntax = StepSyntax {
     name: "submit",
+    topic: Topic::Jobs,
     about: "submits a job, or a new version of it; the job is removed at the end of the run",
     args: &[
         ArgumentSyntax::required(
@@ -44,54 +47,82 @@ pub(super) const FORM: StepSyntax = StepSyntax {
 }"#,
     build: |statement| {
         let job = statement.args.job_text("job");
-        let step = Step::Submit {
+        Step::Submit(Submit {
             name: job.name,
             hcl: job.hcl,
             to: statement.args.opt_text("to"),
-        };
-        with_options(step, &statement.args)
+            refused: statement.args.is_on("refused"),
+        })
     },
     ..StepSyntax::USUAL
 };
 
-pub(super) async fn run(
-    context: &StepContext<'_>,
-    name: &str,
-    hcl: &str,
-    to: Option<&str>,
-) -> Result<String, StepError> {
-    let what = format!("submitting `{name}`");
-    let target_scene = &to.map_or_else(|| context.clone(), |region| context.in_region(region));
-    let submit = |api: Api| async move {
-        let api = match to {
-            Some(region) => api.in_region(region),
-            None => api,
+/// The step `submit`.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Submit {
+    /// The job's name in the step. The text contains its ID.
+    pub name: String,
+    #[serde(skip)]
+    pub hcl: String,
+    /// The region to which the servers should forward the job, if it is not their own.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub to: Option<String>,
+    /// Whether Nomad must refuse the job.
+    pub refused: bool,
+}
+
+impl fmt::Display for Submit {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "submit `{}`", self.name)?;
+        if let Some(region) = &self.to {
+            write!(f, " to region `{region}`")?;
+        }
+        if self.refused {
+            f.write_str(", and expect a refusal")?;
+        }
+        Ok(())
+    }
+}
+
+impl Action for Submit {
+    async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
+        let Self { name, hcl, .. } = self;
+        let to = self.to.as_deref();
+        let what = format!("submitting `{name}`");
+        let target_scene = &to.map_or_else(|| context.clone(), |region| context.in_region(region));
+        let submit = |api: Api| async move {
+            let api = match to {
+                Some(region) => api.in_region(region),
+                None => api,
+            };
+            let mut job = api.parse_job(hcl).await?;
+            if is_built_in_job(name, hcl) {
+                context.target.fit_sample_job(&mut job);
+            }
+            let id = job.get("ID").and_then(Value::as_str).unwrap_or_default();
+            let job_scene = &target_scene.in_namespace(context.namespace_for(&job));
+            let api = api.in_namespace(job_scene.agents.namespace());
+            let submission = json!({ "Source": hcl, "Format": "hcl2", "VariableFlags": {} });
+            let sent = send(job_scene, &api, id, &job, submission).await?;
+            Ok(sent.map(|reply| accepted(job_scene, id, &job, &reply)))
         };
-        let mut job = api.parse_job(hcl).await?;
-        if is_built_in_job(name, hcl) {
-            context.target.fit_sample_job(&mut job);
-        }
-        let id = job.get("ID").and_then(Value::as_str).unwrap_or_default();
-        let job_scene = &target_scene.in_namespace(context.namespace_for(&job));
-        let api = api.in_namespace(job_scene.agents.namespace());
-        let submission = json!({ "Source": hcl, "Format": "hcl2", "VariableFlags": {} });
-        let sent = send(job_scene, &api, id, &job, submission).await?;
-        Ok(sent.map(|reply| accepted(job_scene, id, &job, &reply)))
-    };
-    // Registering the same text twice creates only one version.
-    write(context, &what, Resend::Always, |api| async move {
-        match submit(api).await {
-            Err(error) if context.options.refused && is_refusal(&error) => {
-                Ok(Ok(format!("refused: {error}")))
+        // Registering the same text twice creates only one version.
+        write(context, &what, Resend::Always, |api| async move {
+            match submit(api).await {
+                Err(error) if self.refused && is_refusal(&error) => {
+                    Ok(Ok(format!("refused: {error}")))
+                }
+                Ok(Ok(seen)) if self.refused => Ok(Err(StepFailureKind::WrongAnswer
+                    .error(format!("`{name}` was not rejected: {seen}")))),
+                outcome => outcome,
             }
-            Ok(Ok(seen)) if context.options.refused => {
-                Ok(Err(StepFailureKind::WrongAnswer
-                    .error(format!("`{name}` was not rejected: {seen}"))))
-            }
-            outcome => outcome,
-        }
-    })
-    .await?
+        })
+        .await?
+    }
+
+    fn jobs(&self) -> Vec<String> {
+        job_id(&self.hcl).into_iter().collect()
+    }
 }
 
 /// Returns whether a server has said no to the job itself, and not to our token or for a problem of its own.
@@ -100,6 +131,31 @@ fn is_refusal(error: &ApiError) -> bool {
         .status()
         .is_some_and(|status| status != NOT_IMPLEMENTED)
         && !error.is_of_this_server()
+}
+
+/// Registers a job of the user that was parsed before the run.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Register {
+    pub id: String,
+    /// The job as the API expects it.
+    #[serde(skip)]
+    pub job: Value,
+}
+
+impl fmt::Display for Register {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "register your job `{}`", self.id)
+    }
+}
+
+impl Action for Register {
+    async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
+        register(context, &self.id, &self.job).await
+    }
+
+    fn jobs(&self) -> Vec<String> {
+        vec![self.id.clone()]
+    }
 }
 
 /// Registers a job that was already parsed.

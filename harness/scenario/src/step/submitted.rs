@@ -37,29 +37,28 @@ impl StepContext<'_> {
 
     /// Forgets the submissions that a step has dealt with by passing.
     pub(super) fn settle_submissions(&self, passed: &Step) {
-        match passed {
-            Step::Expect {
-                that:
+        let key = |job: &str| (self.region_of_agents(), self.job_name(job));
+        match (passed, passed.awaited()) {
+            (
+                _,
+                Some(
                     Condition::Deployment { job, .. }
                     | Condition::FailedAllocations {
                         job, count: 1.., ..
                     },
-                ..
+                ),
+            ) => {
+                self.lock().submitted.remove(&key(job));
             }
-            | Step::Revert { job, .. } => {
-                let key = (self.region_of_agents(), self.job_name(job));
-                self.lock().submitted.remove(&key);
-            }
-            Step::Expect {
-                that: Condition::Version { job, number },
-                ..
-            } => {
-                let key = (self.region_of_agents(), self.job_name(job));
-                if let Some(submission) = self.lock().submitted.get_mut(&key) {
+            (_, Some(Condition::Version { job, number })) => {
+                if let Some(submission) = self.lock().submitted.get_mut(&key(job)) {
                     submission.expected_version = Some(*number);
                 }
             }
-            Step::Call(call) | Step::CallAndSave { call, .. } => {
+            (Step::Revert(revert), _) => {
+                self.lock().submitted.remove(&key(&revert.job));
+            }
+            (Step::Call(call), _) => {
                 self.lock()
                     .submitted
                     .retain(|(_, job), _| !replaces_deployment(call, job));

@@ -3,14 +3,16 @@
 
 use super::Step;
 use crate::fault::Fault;
-use crate::grammar::{ArgumentSyntax, KeywordArguments};
-use crate::probe::{ADDED_PROBES, AnyProbe, Condition};
+use crate::grammar::{ArgumentSyntax, KeywordArguments, Topic};
+use crate::probe::AnyProbe;
 use crate::workload::Workload;
 
 /// The syntax of a kind of step.
 pub struct StepSyntax {
     /// The block's type.
     pub name: &'static str,
+    /// Where the reference lists it.
+    pub topic: Topic,
     /// What it does, in one sentence.
     pub about: &'static str,
     /// The kind of its label.
@@ -28,13 +30,14 @@ pub struct StepSyntax {
 }
 
 impl StepSyntax {
-    /// A block without a label, arguments or steps inside. Each form sets the last four fields itself.
+    /// A block without a label, arguments or steps inside. Each form sets the last five fields itself.
     pub(super) const USUAL: Self = Self {
         label: BlockLabelKind::None,
         args: &[],
         choice: ArgumentDependency::Free,
         steps: false,
         name: "",
+        topic: Topic::Checks,
         about: "",
         example: "",
         build: |_| unreachable!("the tests build the example of every form"),
@@ -73,7 +76,7 @@ pub enum ArgumentDependency {
 #[derive(Clone, Debug, PartialEq)]
 pub enum BlockLabel {
     /// A probe with its arguments.
-    Probe(Condition),
+    Probe(AnyProbe),
     /// A fault.
     Fault(Fault),
     /// A workload with its arguments.
@@ -107,19 +110,8 @@ macro_rules! objects {
 }
 
 impl ParsedStepBlock {
-    /// The key of the label in `args`. [`BlockLabel`] cannot hold an added probe.
-    pub(crate) const LABEL: &str = "(label)";
-
-    pub(crate) fn probe(&self) -> AnyProbe {
-        if let Some(BlockLabel::Probe(condition)) = &self.object {
-            return AnyProbe::Released(condition.clone());
-        }
-        let label = self.args.text(Self::LABEL);
-        let word = ADDED_PROBES.iter().find(|word| word.name == label);
-        (word.expect("the reader has found it").build)(&self.args)
-    }
-
     objects! {
+        probe, Probe, AnyProbe;
         fault, Fault, Fault;
         workload, Workload, Workload;
         measure, Measure, String;

@@ -1,125 +1,54 @@
-//! The macro for the tables of steps in `mod.rs`.
+//! The macro for the table of steps in `mod.rs`.
 
-use rehearse_nomad::target::Capability;
-
-use crate::pick::AgentSelector;
-
-/// What a table says about a step, without the steps inside it.
-pub(super) trait Entry {
-    fn own_needs(&self) -> Vec<Capability>;
-    fn own_jobs(&self) -> Vec<String>;
-    fn own_agents(&mut self) -> Option<&mut AgentSelector>;
-    fn is_disturbing(&self) -> bool;
-    fn can_be_interrupted(&self) -> bool;
-}
-
-/// Generates an enum from each table. An entry has the step's data, its syntax in scripts if it has its own
-/// (`as`), and:
-///
-/// - `needs`, optional: what the cluster must have.
-/// - `interruptible: false`, optional: a fault that was injected half-way could not be healed, and steps that contain
-///   others stop by themselves.
-/// - `disturbs: true`, optional: the step disturbs the cluster, so it can be the reason why a scenario fails.
-///   `soak --shrink` tries to leave out such steps.
-/// - `agents`, optional: the field that chooses agents. It is adapted if the scenario runs with the user's jobs.
-/// - `jobs`, optional: the IDs of the jobs that it refers to. A scenario ignores the user's jobs if one of its steps
-///   still refers to the sample job after they have replaced it.
-/// - `does`: the implementation.
-/// - `says`: the description in logs and reports.
+/// Generates [`Step`](super::Step). An entry is a variant with the struct that implements
+/// [`Action`](super::Action), and after `as` its syntax, if scripts can write it.
 macro_rules! steps {
-    (($scene:ident, $place:ident, $f:ident) $([$(#[$about:meta])* $vis:vis enum $table:ident] $(
-        $(#[$doc:meta])* $name:ident
-        $({ $($(#[$of:meta])* $field:ident: $kind:ty,)+ })?
-        $(($whole:ident: $type:ty))?
-        $(as $form:path)?,
-        $(needs: $needs:expr,)?
-        $(interruptible: $interruptible:literal,)?
-        $(disturbs: $disturbs:literal,)?
-        $(agents: $agents:expr,)?
-        $(jobs: $jobs:expr,)?
-        does: $does:expr,
-        says: $says:expr;
-    )+)+) => {
-        /// The syntax of all kinds of steps.
-        pub const FORMS: &[StepSyntax] = &[$($($($form,)?)+)+];
+    ($($(#[$attribute:meta])* $name:ident($action:ty) $(as $form:path)?,)+) => {
+        /// A step of a scenario. Its JSON calls it by its name in scripts.
+        #[derive(Clone, Debug, PartialEq, serde::Serialize)]
+        #[serde(rename_all = "snake_case", tag = "step")]
+        pub enum Step {
+            $($(#[$attribute])* $name($action),)+
+        }
+
+        /// The syntax of all steps that scripts can write.
+        pub const FORMS: &[StepSyntax] = &[$($($form,)?)+];
 
         /// Returns whether the step with this name in scripts disturbs the cluster.
         pub(crate) fn disturbs_cluster(name: &str) -> bool {
-            let all: &[(&[StepSyntax], &[bool])] = &[$($((&[$($form)?], &[$($disturbs)?]),)+)+];
-            let disturbing = all.iter().filter(|(_, disturbs)| disturbs.contains(&true));
-            disturbing.flat_map(|(forms, _)| *forms).any(|form| form.name == name)
+            [$($(($form.name, <$action>::DISTURBS),)?)+].contains(&(name, true))
         }
 
-        $(
-        $(#[$about])*
-        #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-        #[serde(rename_all = "kebab-case", tag = "step")]
-        $vis enum $table {
-            $($(#[$doc])* $name $({ $($(#[$of])* $field: $kind,)+ })? $(($type))?,)+
+        /// Evaluates an expression with the struct of a step, whichever it is.
+        macro_rules! with_action {
+            ($step:expr, $bound:ident => $result:expr) => {
+                match $step {
+                    $(Step::$name($bound) => $result,)+
+                }
+            };
         }
+        use with_action;
 
-        impl $table {
-            /// Runs the step. Returns what was observed at the end.
-            #[allow(unused_variables, reason = "only steps with others inside need their position")]
-            async fn run(&self, $scene: &StepContext<'_>, $place: &StepPosition) -> Result<String, StepError> {
+        impl Step {
+            /// Returns whether the step itself disturbs the cluster.
+            pub(crate) fn disturbs(&self) -> bool {
                 match self {
-                    $(Self::$name $({ $($field,)+ })? $(($whole))? => $does,)+
-                }
-            }
-        }
-
-        #[allow(unused_variables, reason = "each part of an entry uses only some fields")]
-        impl table::Entry for $table {
-            fn own_needs(&self) -> Vec<Capability> {
-                let mut needs = Vec::new();
-                match self {
-                    $(Self::$name $({ $($field,)+ })? $(($whole))? => { $(needs.extend($needs);)? })+
-                }
-                needs
-            }
-
-            fn own_jobs(&self) -> Vec<String> {
-                let mut jobs = Vec::new();
-                match self {
-                    $(Self::$name $({ $($field,)+ })? $(($whole))? => {
-                        $(jobs.extend($agents.job().map(String::from));)?
-                        $(jobs.extend($jobs.into_iter().map(String::from));)?
-                    })+
-                }
-                jobs
-            }
-
-            fn own_agents(&mut self) -> Option<&mut AgentSelector> {
-                match self {
-                    $(Self::$name $({ $($field,)+ })? $(($whole))? => { $(return Some(&mut $agents);)? })+
-                }
-                None
-            }
-
-            fn is_disturbing(&self) -> bool {
-                match self {
-                    $($(Self::$name { .. } => $disturbs,)?)+
-                    _ => false,
+                    $(Self::$name(_) => <$action>::DISTURBS,)+
                 }
             }
 
             fn can_be_interrupted(&self) -> bool {
                 match self {
-                    $($(Self::$name { .. } => $interruptible,)?)+
-                    _ => true,
+                    $(Self::$name(_) => <$action>::CAN_BE_INTERRUPTED,)+
                 }
             }
-        }
 
-        impl fmt::Display for $table {
-            #[allow(unused_variables, reason = "descriptions leave out some fields")]
-            fn fmt(&self, $f: &mut fmt::Formatter<'_>) -> fmt::Result {
+            fn changes_jobs(&self) -> bool {
                 match self {
-                    $(Self::$name $({ $($field,)+ })? $(($whole))? => $says,)+
+                    $(Self::$name(_) => <$action>::CHANGES_JOBS,)+
                 }
             }
         }
-        )+
     };
 }
 

@@ -1,17 +1,18 @@
 //! Upgrades agents to another version, and takes that back.
 
+use std::fmt;
 use std::time::Duration;
 
 use futures::future::join_all;
-use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::spec::AgentName;
-use rehearse_nomad::target::AgentState;
+use rehearse_nomad::target::{AgentState, Capability};
 use rehearse_nomad::timeline::TimelineEventKind;
+use serde::Serialize;
 
-use super::options::{self, KEEP_TASKS, STOP_WITHIN, with_options};
-use super::{AddedStep, Step, StepContext, StepError, StepSyntax};
+use super::options::{KEEP_TASKS, STOP_WITHIN, StopOptions};
+use super::{Action, Step, StepContext, StepError, StepSyntax};
 use crate::fault::Fault;
-use crate::grammar::{ArgumentSyntax, ArgumentType};
+use crate::grammar::{ArgumentSyntax, ArgumentType, Topic};
 use crate::lists::quoted;
 use crate::pick::AgentSelector;
 use crate::probe::look::{answer, done_if};
@@ -22,6 +23,7 @@ const INTERVAL: Duration = Duration::from_millis(100);
 
 pub(super) const FORM: StepSyntax = StepSyntax {
     name: "upgrade",
+    topic: Topic::Upgrades,
     about: "stops agents with SIGTERM and starts them as the cluster's second version (`--upgrade-to`), \
             with the same data, certificates, faults, address and name; simulated agents only report the next version \
             number. The next scenario gets a new cluster",
@@ -34,14 +36,17 @@ pub(super) const FORM: StepSyntax = StepSyntax {
   on = follower
 }"#,
     build: |statement| {
-        let on = AgentSelector::of(statement.args.word("on"));
-        with_options(Step::Upgrade { on }, &statement.args)
+        Step::Upgrade(Upgrade {
+            on: AgentSelector::of(statement.args.word("on")),
+            stop: StopOptions::of(&statement.args),
+        })
     },
     ..StepSyntax::USUAL
 };
 
 pub(super) const DOWNGRADE: StepSyntax = StepSyntax {
     name: "downgrade",
+    topic: Topic::Upgrades,
     about: "takes an `upgrade` of real Nomad back: the first version starts with the data that the next one has written",
     args: &[ArgumentSyntax::required(
         "on",
@@ -50,41 +55,94 @@ pub(super) const DOWNGRADE: StepSyntax = StepSyntax {
     )],
     example: "downgrade {\n  on = follower\n}",
     build: |statement| {
-        Step::carrying(AddedStep::Downgrade {
+        Step::Downgrade(Downgrade {
             on: AgentSelector::of(statement.args.word("on")),
         })
     },
     ..StepSyntax::USUAL
 };
 
-pub(super) async fn run(
-    context: &StepContext<'_>,
-    on: &AgentSelector,
-) -> Result<String, StepError> {
-    let Some(version) = context.target.next_version() else {
-        return Err(StepError::Inconclusive {
-            why: format!("cluster `{}` has no second version", context.target.name()),
-        });
-    };
-    let picked = context.pick(on).await?;
-    context.lock().upgraded = Some(version.clone());
-    context.lock().on_next_version.extend(picked.clone());
-    start_as(context, &picked, &version.to_string(), true).await
+/// The step `upgrade`.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Upgrade {
+    pub on: AgentSelector,
+    #[serde(flatten)]
+    pub stop: StopOptions,
 }
 
-pub(super) async fn take_back(
-    context: &StepContext<'_>,
-    on: &AgentSelector,
-) -> Result<String, StepError> {
-    let picked = context.pick(on).await?;
-    for agent in &picked {
-        if !context.lock().on_next_version.remove(agent) {
-            return Err(StepError::inconclusive(format!(
-                "`{agent}` has no upgrade to take back"
-            )));
-        }
+impl fmt::Display for Upgrade {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "upgrade {}{}", self.on, self.stop)
     }
-    start_as(context, &picked, &context.target.engine().version, false).await
+}
+
+impl Action for Upgrade {
+    const DISTURBS: bool = true;
+    const CAN_BE_INTERRUPTED: bool = false;
+
+    async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
+        let Some(version) = context.target.next_version() else {
+            return Err(StepError::Inconclusive {
+                why: format!("cluster `{}` has no second version", context.target.name()),
+            });
+        };
+        let picked = context.pick(&self.on).await?;
+        context.lock().upgraded = Some(version.clone());
+        context.lock().on_next_version.extend(picked.clone());
+        start_as(context, &picked, &version.to_string(), true, self.stop).await
+    }
+
+    fn needs(&self) -> Vec<Capability> {
+        let mut needs = vec![Capability::Upgrade];
+        needs.extend(self.stop.needs());
+        needs
+    }
+
+    fn agents_mut(&mut self) -> Option<&mut AgentSelector> {
+        Some(&mut self.on)
+    }
+
+    fn states_limit(&self) -> bool {
+        self.stop.within.is_some()
+    }
+}
+
+/// The step `downgrade`.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Downgrade {
+    pub on: AgentSelector,
+}
+
+impl fmt::Display for Downgrade {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "downgrade {}", self.on)
+    }
+}
+
+impl Action for Downgrade {
+    const DISTURBS: bool = true;
+    const CAN_BE_INTERRUPTED: bool = false;
+
+    async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
+        let picked = context.pick(&self.on).await?;
+        for agent in &picked {
+            if !context.lock().on_next_version.remove(agent) {
+                return Err(StepError::inconclusive(format!(
+                    "`{agent}` has no upgrade to take back"
+                )));
+            }
+        }
+        let version = &context.target.engine().version;
+        start_as(context, &picked, version, false, StopOptions::default()).await
+    }
+
+    fn needs(&self) -> Vec<Capability> {
+        vec![Capability::RealNomad, Capability::Upgrade]
+    }
+
+    fn agents_mut(&mut self) -> Option<&mut AgentSelector> {
+        Some(&mut self.on)
+    }
 }
 
 async fn start_as(
@@ -92,6 +150,7 @@ async fn start_as(
     picked: &[AgentName],
     version: &str,
     is_next: bool,
+    stop: StopOptions,
 ) -> Result<String, StepError> {
     let word = if is_next { "upgrade" } else { "downgrade" };
     let (target, recorder) = (context.target, &context.recorder);
@@ -103,13 +162,13 @@ async fn start_as(
         context.record_fault(Fault::Restart, agent, word).await?;
     }
     let upgraded = join_all(picked.iter().map(|agent| async move {
-        let in_place = options::keeps_tasks(context, agent);
+        let in_place = stop.keeps_tasks(context, agent);
         if in_place {
             target.install_upgrade(agent).await?;
         }
         // A target would not report that it had to kill the agent.
         if target.state(agent).await? == AgentState::Running {
-            options::stop(context, agent).await?;
+            stop.stop(context, agent).await?;
         }
         if in_place {
             target.start(agent).await?;
@@ -131,7 +190,7 @@ async fn start_as(
     }
     for agent in picked {
         context
-            .unless_cut(wait_for_start(context, agent, version))
+            .unless_cut(wait_for_start(context, agent, version, stop))
             .await?;
     }
     Ok(format!("{} started as {version}", quoted(picked)))
@@ -149,12 +208,13 @@ async fn wait_for_start(
     context: &StepContext<'_>,
     agent: &AgentName,
     version: &str,
+    stop: StopOptions,
 ) -> Result<(), StepError> {
     // With a wrong certificate, for example, it gives no sign of life.
     if context.ledger.may_be_down().contains(agent) {
         return Ok(());
     }
-    if !options::keeps_tasks(context, agent) || !can_register(context, agent) {
+    if !stop.keeps_tasks(context, agent) || !can_register(context, agent) {
         if !context.target.engine().simulated {
             // This waits only to see whether it exits. Later steps say how long it may take to load its state.
             drop(super::configure::wait_for_answer(context, agent).await);

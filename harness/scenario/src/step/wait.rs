@@ -112,7 +112,7 @@ impl StepContext<'_> {
         }
         // A measurement can be about any part of the run.
         let since = match step {
-            Step::Measure { .. } => Instant::now().checked_sub(self.recorder.elapsed()),
+            Step::Measure(_) => Instant::now().checked_sub(self.recorder.elapsed()),
             _ => None,
         };
         if let Some(slowdown) = self.slowdown_if_busy(since.unwrap_or(start)) {

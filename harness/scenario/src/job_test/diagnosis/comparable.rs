@@ -50,9 +50,9 @@ impl RunObservations {
 
 fn symptom_of(failed: &Step) -> JobSymptom {
     match failed {
-        Step::Measure { name, .. } => JobSymptom::Measure(name.clone()),
-        Step::Check { .. } => JobSymptom::Check,
-        Step::StopAll => JobSymptom::Workload,
+        Step::Measure(measure) => JobSymptom::Measure(measure.name.clone()),
+        Step::Check(_) => JobSymptom::Check,
+        Step::StopAll(_) => JobSymptom::Workload,
         _ => JobSymptom::Wait,
     }
 }

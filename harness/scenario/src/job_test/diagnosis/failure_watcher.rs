@@ -387,8 +387,8 @@ fn awaited<'s>(
 
 fn may_replace_containers(step: &Step) -> bool {
     match step {
-        Step::Register { .. } => true,
-        Step::Parallel { steps } => !steps.iter().all(|step| matches!(step, Step::Expect { .. })),
+        Step::Register(_) => true,
+        Step::Parallel(parallel) => !parallel.steps.iter().all(|step| step.awaited().is_some()),
         _ => step.disturbs(),
     }
 }
@@ -397,16 +397,19 @@ fn may_replace_containers(step: &Step) -> bool {
 fn waits_for_jobs(step: &Step, context: &StepContext<'_>) -> bool {
     let is_before_faults = context.ledger.ever_touched().is_empty();
     match step {
-        Step::Expect { that, .. } => match that {
-            Condition::Deployment { status, .. } => {
+        Step::Expect(_) => match step.awaited() {
+            Some(Condition::Deployment { status, .. }) => {
                 is_before_faults && status != crate::probe::deployment::FAILED
             }
-            Condition::OwnJob { .. } => is_before_faults,
-            Condition::Drained { .. } => true,
+            Some(Condition::OwnJob { .. }) => is_before_faults,
+            Some(Condition::Drained { .. }) => true,
             _ => false,
         },
-        Step::PromoteWhenHealthy { .. } => is_before_faults,
-        Step::Parallel { steps } => steps.iter().all(|step| waits_for_jobs(step, context)),
+        Step::PromoteWhenHealthy(_) => is_before_faults,
+        Step::Parallel(parallel) => parallel
+            .steps
+            .iter()
+            .all(|step| waits_for_jobs(step, context)),
         _ => false,
     }
 }

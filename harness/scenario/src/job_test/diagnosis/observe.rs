@@ -18,7 +18,7 @@ use crate::probe::http::{HttpProbeFailure, TaskPort};
 use crate::probe::own_services::ask_all;
 use crate::probe::{Condition, HttpCheck, service};
 use crate::report::allocations::{ReportedAllocation, hide_secrets};
-use crate::step::{CheckPhase, DroppedJob, Step, StepContext};
+use crate::step::{Check, CheckPhase, DroppedJob, Step, StepContext};
 use crate::workload::ServiceLoadResult;
 
 /// Stops that begin within this time of each other count as one event.
@@ -104,10 +104,10 @@ pub(crate) async fn observe(
         dropped: context.dropped_jobs(),
         has_failed_check: matches!(
             failed,
-            Some(Step::Check {
+            Some(Step::Check(Check {
                 phase: Some(CheckPhase::After),
                 ..
-            })
+            }))
         ),
         ..failure_watcher.seen
     };
@@ -288,11 +288,14 @@ impl RunObservations {
 
 fn has_waited(step: &Step) -> bool {
     match step {
-        Step::Parallel { steps } => steps.iter().any(has_waited),
-        Step::Expect {
-            that: Condition::Drained { .. } | Condition::Answers { .. },
-            ..
-        } => true,
+        Step::Parallel(parallel) => parallel.steps.iter().any(has_waited),
+        _ if matches!(
+            step.awaited(),
+            Some(Condition::Drained { .. } | Condition::Answers { .. })
+        ) =>
+        {
+            true
+        }
         _ => awaited_job(step).is_some(),
     }
 }
@@ -314,9 +317,8 @@ pub(super) fn hits(timeline: &Timeline) -> Vec<Hit> {
 /// Returns the job that a step waits for.
 fn awaited_job(step: &Step) -> Option<&str> {
     match step {
-        Step::Expect { that, .. } => that.job(),
-        Step::PromoteWhenHealthy { job, .. } => Some(job),
-        _ => None,
+        Step::PromoteWhenHealthy(promote) => Some(&promote.job),
+        _ => step.awaited()?.job(),
     }
 }
 

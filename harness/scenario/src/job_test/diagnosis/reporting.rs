@@ -173,7 +173,7 @@ pub(crate) fn tested(
         .endpoints()
         .any(|endpoint| matches!(endpoint.check, crate::job::http_check::PortCheck::Http(_)));
     let loads = scenario.steps.iter().filter_map(|step| match step {
-        Step::Load(load) => Some(load.is_check),
+        Step::Load(start) => Some(start.load.is_check),
         _ => None,
     });
     let requests = match loads.min() {

@@ -77,7 +77,7 @@ pub(super) const WORD: Keyword<AnyProbe> = Keyword {
 
 /// The probe of `expect "settled"`: the cluster is as its registered jobs say, and stays so for a moment.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct SettledProbe {
+pub struct SettledProbe {
     job: Option<String>,
     pub(crate) keep_going: bool,
     /// Whether an allocation that rightly waits is not enough.

@@ -5,14 +5,19 @@ use std::collections::BTreeMap;
 use serde_json::json;
 
 use super::*;
-use crate::step::{StepLimit, StepPosition};
+use crate::step::StepPosition;
+
+fn wait_for(that: Condition, when: When, time: Duration) -> Step {
+    Step::Expect(Expect::new(that, when, time))
+}
 
 fn submit_text(hcl: &str) -> Step {
-    Step::Submit {
+    Step::Submit(Submit {
         name: "mine".into(),
         hcl: hcl.into(),
         to: None,
-    }
+        refused: false,
+    })
 }
 
 fn call(path: &str, token: TokenSent, status: u16) -> Step {
@@ -27,15 +32,8 @@ fn call(path: &str, token: TokenSent, status: u16) -> Step {
         contains: None,
         check: BTreeMap::new(),
         within: None,
+        save: BTreeMap::new(),
     })
-}
-
-fn wait_for(that: Condition, limit: StepLimit) -> Step {
-    Step::Expect {
-        that,
-        limit,
-        measured_as: None,
-    }
 }
 
 fn running(job: &str) -> Step {
@@ -71,15 +69,16 @@ async fn load_explains(steps: &[Step]) -> bool {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn load_explains_a_time_that_is_too_long_but_not_one_that_is_too_short() {
-    let measured = Step::Expect {
-        that: Condition::Leader,
-        limit: StepLimit::Stated(Duration::from_secs(10)),
+    let measured = Step::Expect(Expect {
         measured_as: Some("leader_ms".into()),
-    };
-    let limit = |at_most, at_least| Step::Measure {
-        name: "leader_ms".into(),
-        at_most,
-        at_least,
+        ..Expect::new(Condition::Leader, When::Within, Duration::from_secs(10))
+    });
+    let limit = |at_most, at_least| {
+        Step::Measure(Measure {
+            name: "leader_ms".into(),
+            at_most,
+            at_least,
+        })
     };
     assert!(load_explains(&[measured.clone(), limit(Some(0.0), None)]).await);
     assert!(!load_explains(&[measured, limit(Some(30e3), Some(25e3))]).await);
@@ -181,7 +180,7 @@ fn a_reason_begins_with_the_agent_that_died() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_fault_without_effect_makes_the_run_inconclusive() {
-    let heal = |fault| Step::Heal { fault, of: None };
+    let heal = |fault| Step::Heal(Heal { fault, of: None });
     let cases = [
         Fault::Kill,
         Fault::Stop,
@@ -233,7 +232,8 @@ async fn a_busy_machine_changes_only_the_verdicts_that_it_can_explain() {
         (
             wait_for(
                 Condition::Nodes { ready: Some(99) },
-                StepLimit::Patience(Duration::from_secs(1)),
+                When::Eventually,
+                Duration::from_secs(1),
             ),
             Verdict::Failed,
         ),
@@ -242,10 +242,11 @@ async fn a_busy_machine_changes_only_the_verdicts_that_it_can_explain() {
             Verdict::Failed,
         ),
         (
-            Step::Hold {
-                that: Some(Condition::Nodes { ready: Some(99) }),
-                lasting: Duration::from_secs(1),
-            },
+            Step::Expect(Expect::new(
+                Condition::Nodes { ready: Some(99) },
+                When::Throughout,
+                Duration::from_secs(1),
+            )),
             Verdict::Inconclusive,
         ),
         (submit_text("job \"answer-400\" {}"), Verdict::Failed),
@@ -311,15 +312,18 @@ async fn a_busy_machine_gets_more_patience_but_never_passes_a_limit_that_it_has_
 #[tokio::test(flavor = "multi_thread")]
 async fn half_the_speed_excuses_a_missed_limit_and_nothing_else() {
     let target = fake(Defects::default()).await;
-    let measure = |at_most, at_least| Step::Measure {
-        name: "leader_ms".into(),
-        at_most,
-        at_least,
+    let measure = |at_most, at_least| {
+        Step::Measure(Measure {
+            name: "leader_ms".into(),
+            at_most,
+            at_least,
+        })
     };
-    let watch = Step::Hold {
-        that: Some(Condition::Nodes { ready: Some(99) }),
-        lasting: Duration::from_secs(1),
-    };
+    let watch = Step::Expect(Expect::new(
+        Condition::Nodes { ready: Some(99) },
+        When::Throughout,
+        Duration::from_secs(1),
+    ));
     for (slowdown, step, is_excused) in [
         (1.9, impossible(), false),
         (2.0, impossible(), true),
@@ -329,11 +333,14 @@ async fn half_the_speed_excuses_a_missed_limit_and_nothing_else() {
     ] {
         let context = StepContext::without_run(&target);
         context.load.add(slowdown);
-        let measured = Step::Expect {
-            that: Condition::Leader,
-            limit: StepLimit::Patience(Duration::from_millis(PATIENCE)),
+        let measured = Step::Expect(Expect {
             measured_as: Some("leader_ms".into()),
-        };
+            ..Expect::new(
+                Condition::Leader,
+                When::Eventually,
+                Duration::from_millis(PATIENCE),
+            )
+        });
         measured
             .play(&context, StepPosition::new(1, 2))
             .await

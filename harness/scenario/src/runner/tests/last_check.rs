@@ -6,9 +6,10 @@ use crate::fake::AfterStart;
 const FSM_ERROR: &str = "[ERROR] nomad.fsm: UpsertJob failed: error=\"conflicting index\"\n";
 
 fn restart(server: u16) -> Step {
-    Step::Restart {
+    Step::Restart(Restart {
         on: AgentSelector::Named(vec![AgentName::new(Role::Server, server)]),
-    }
+        stop: StopOptions::default(),
+    })
 }
 
 async fn with_defect(defect: Option<AfterStart>) -> FakeTarget {
@@ -167,17 +168,12 @@ async fn only_a_refusal_of_the_job_passes_a_step_that_expects_one() {
         ("accepted", Verdict::Failed),
         ("answer-501", Verdict::Skipped),
     ] {
-        let step = Step::With {
-            options: crate::step::StepOptions {
-                refused: true,
-                ..Default::default()
-            },
-            inner: Box::new(Step::Submit {
-                name: job.into(),
-                hcl: format!("job \"{job}\" {{}}"),
-                to: None,
-            }),
-        };
+        let step = Step::Submit(Submit {
+            name: job.into(),
+            hcl: format!("job \"{job}\" {{}}"),
+            refused: true,
+            to: None,
+        });
         let target = fake(Defects::default()).await;
         let report = run_on(&target, vec![step]).await;
         assert_eq!(report.verdict, verdict, "{job}: {report:?}");
@@ -187,19 +183,21 @@ async fn only_a_refusal_of_the_job_passes_a_step_that_expects_one() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_interrupted_fault_makes_a_run_inconclusive_unless_its_steps_are_over() {
-    let inject = |fault| Step::Inject {
-        fault,
-        on: AgentSelector::Named(vec![AgentName::new(Role::Server, 2)]),
+    let inject = |fault| {
+        Step::Inject(Inject::new(
+            fault,
+            AgentSelector::Named(vec![AgentName::new(Role::Server, 2)]),
+        ))
     };
     let mut steps = vec![inject(Fault::Isolate), inject(Fault::Stop)];
     let target = with_defect(Some(AfterStart::LosesFault)).await;
     let report = run_last(&target, steps.clone(), PATIENCE).await;
     assert_eq!(report.verdict, Verdict::Passed, "{report:?}");
 
-    steps.push(Step::Heal {
+    steps.push(Step::Heal(Heal {
         fault: Fault::Stop,
         of: None,
-    });
+    }));
     let target = with_defect(Some(AfterStart::LosesFault)).await;
     let report = run_last(&target, steps, PATIENCE).await;
     assert_eq!(report.verdict, Verdict::Inconclusive, "{report:?}");

@@ -13,7 +13,11 @@ use crate::fault::Fault;
 use crate::pick::AgentSelector;
 use crate::probe::Condition;
 use crate::step::slowdown::LoadHistory;
-use crate::step::{ApiCallStep, ClientCertificateChoice, Step, TokenSent};
+use crate::step::{
+    ApiCallStep, Check, CheckPhase, ClientCertificateChoice, Dispatch, Expect, ForEach, Heal, Hold,
+    Inject, Measure, Parallel, Restart, Start, Step, StopAll, StopOptions, Submit, TokenSent,
+    Upgrade, WaitForHeartbeats, When,
+};
 use crate::workload::Workload;
 
 mod blame;
@@ -29,18 +33,17 @@ const PATIENCE: u64 = 60_000;
 const UNTIL_ANSWERED: u64 = 3_000;
 
 fn hold(millis: u64) -> Step {
-    Step::Hold {
-        that: None,
+    Step::Hold(Hold {
         lasting: Duration::from_millis(millis),
-    }
+    })
 }
 
 fn expect(that: Condition, millis: u64) -> Step {
-    Step::Expect {
+    Step::Expect(Expect::new(
         that,
-        limit: crate::step::StepLimit::Stated(Duration::from_millis(millis)),
-        measured_as: None,
-    }
+        When::Within,
+        Duration::from_millis(millis),
+    ))
 }
 
 /// Waits until there were so many more `writes` or `requests`.
@@ -60,6 +63,7 @@ fn wait_for_answer(path: &str) -> Step {
         contains: None,
         check: Default::default(),
         within: Some(Duration::from_millis(PATIENCE)),
+        save: BTreeMap::new(),
     })
 }
 
@@ -68,14 +72,14 @@ fn impossible() -> Step {
 }
 
 fn inject(fault: Fault, server: u16) -> Step {
-    Step::Inject {
+    Step::Inject(Inject::new(
         fault,
-        on: AgentSelector::Named(vec![AgentName::new(Role::Server, server)]),
-    }
+        AgentSelector::Named(vec![AgentName::new(Role::Server, server)]),
+    ))
 }
 
 fn start(workload: Workload) -> Step {
-    Step::Start { workload }
+    Step::Start(Start { workload })
 }
 
 fn load() -> Workload {
@@ -88,11 +92,12 @@ fn load() -> Workload {
 }
 
 fn submit() -> Step {
-    Step::Submit {
+    Step::Submit(Submit {
         name: "whoami".into(),
         hcl: HCL.into(),
         to: None,
-    }
+        refused: false,
+    })
 }
 
 fn scenario(steps: Vec<Step>) -> Scenario {
@@ -203,7 +208,10 @@ async fn no_file_of_a_run_contains_a_secret() {
         ..request
     };
     request.secrets.add("OpenSesame42");
-    let check = Step::check("echo OpenSesame42; false", crate::step::CheckPhase::Before);
+    let check = Step::Check(Check::in_phase(
+        "echo OpenSesame42; false",
+        CheckPhase::Before,
+    ));
     let _report = crate::runner::run(&scenario(vec![check]), &target, request).await;
     for file in ["result.json", "timeline.json", PAGE, "server-1.log"] {
         let text = std::fs::read_to_string(path.join(file)).unwrap();
@@ -431,7 +439,7 @@ async fn a_second_network_fault_on_an_agent_is_refused() {
 #[tokio::test(flavor = "multi_thread")]
 async fn only_heal_may_follow_a_step_that_has_ended_another_fault() {
     let target = fake(Defects::default()).await;
-    let heal = |fault: Fault| Step::Heal { fault, of: None };
+    let heal = |fault: Fault| Step::Heal(Heal { fault, of: None });
     let mut steps = vec![
         inject(Fault::Pause, 2),
         inject(Fault::Kill, 2),
@@ -481,17 +489,14 @@ async fn a_leaderless_window_is_measured_within_20_ms() {
     let steps = vec![
         start(Workload::LeaderWatch),
         hold(300),
-        Step::Inject {
-            fault: Fault::Kill,
-            on: AgentSelector::Leader,
-        },
+        Step::Inject(Inject::new(Fault::Kill, AgentSelector::Leader)),
         expect(Condition::Leader, PATIENCE),
-        Step::StopAll,
-        Step::Measure {
+        Step::StopAll(StopAll),
+        Step::Measure(Measure {
             name: "leaderless_ms".into(),
             at_most: Some(5_000.0),
             at_least: None,
-        },
+        }),
     ];
     let report = run_on(&target, steps).await;
     assert_eq!(report.verdict, Verdict::Passed, "{report:?}");
@@ -520,7 +525,7 @@ async fn a_cluster_that_elects_no_leader_fails() {
         hold(100),
         inject(Fault::Kill, 1),
         hold(300),
-        Step::StopAll,
+        Step::StopAll(StopAll),
     ];
     // The health check at the end needs a leader. Without one, it would wait for a whole minute.
     let cluster = target.cluster.clone();
@@ -544,7 +549,7 @@ async fn after_a_failure_faults_are_healed_before_workloads_read_back() {
         more("writes", 10),
         inject(Fault::Kill, 1),
         expect(Condition::Leader, 300),
-        Step::StopAll,
+        Step::StopAll(StopAll),
     ];
     let cluster = target.cluster.clone();
     let request = on_event(TimelineEventKind::Healed, move || {
@@ -578,7 +583,7 @@ async fn write_with_a_refused_token(accepts_at: TimelineEventKind) -> Report {
     lock(&cluster).just_started = Some((AgentName::new(Role::Server, 2), "jobs"));
     let request = on_event(accepts_at, move || lock(&cluster).just_started = None);
     let writer = Workload::Writer { rate: 50 };
-    let steps = vec![start(writer), more("writes", 40), Step::StopAll];
+    let steps = vec![start(writer), more("writes", 40), Step::StopAll(StopAll)];
     run(&scenario(steps), &target, request).await
 }
 
@@ -619,7 +624,11 @@ async fn a_lost_acknowledged_write_fails_the_run() {
     )
     .await;
     let failed = report.steps.last().expect("it has run");
-    assert_eq!(failed.step, Step::StopAll.to_string(), "{report:?}");
+    assert_eq!(
+        failed.step,
+        Step::StopAll(StopAll).to_string(),
+        "{report:?}"
+    );
     assert_eq!(report.verdict, Verdict::Failed, "{report:?}");
 }
 
@@ -648,18 +657,23 @@ fn writes_over_a_failover() -> Vec<Step> {
         inject(Fault::Kill, 1),
         expect(Condition::Leader, PATIENCE),
         more("writes", 30),
-        Step::Heal {
+        Step::Heal(Heal {
             fault: Fault::Kill,
             of: None,
-        },
-        Step::StopAll,
+        }),
+        Step::StopAll(StopAll),
     ]
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_service_that_answers_throughout_passes() {
     let target = fake(Defects::default()).await;
-    let steps = vec![submit(), start(load()), more("requests", 30), Step::StopAll];
+    let steps = vec![
+        submit(),
+        start(load()),
+        more("requests", 30),
+        Step::StopAll(StopAll),
+    ];
     let report = run_on(&target, steps).await;
     assert_eq!(report.verdict, Verdict::Passed, "{report:?}");
     assert!(measured(&report, "requests_answered") > 10.0, "{report:?}");
@@ -672,7 +686,12 @@ async fn a_request_lost_at_a_running_instance_fails() {
         ..Defects::default()
     };
     let target = fake(defects).await;
-    let steps = vec![submit(), start(load()), more("requests", 30), Step::StopAll];
+    let steps = vec![
+        submit(),
+        start(load()),
+        more("requests", 30),
+        Step::StopAll(StopAll),
+    ];
     let report = run_on(&target, steps).await;
     assert_eq!(report.verdict, Verdict::Failed, "{report:?}");
     assert!(
@@ -688,7 +707,12 @@ async fn a_load_finds_its_instances_although_a_server_is_behind() {
         ..Defects::default()
     };
     let target = fake(defects).await;
-    let steps = vec![submit(), start(load()), more("requests", 10), Step::StopAll];
+    let steps = vec![
+        submit(),
+        start(load()),
+        more("requests", 10),
+        Step::StopAll(StopAll),
+    ];
     let report = run_on(&target, steps).await;
     assert_eq!(report.verdict, Verdict::Passed, "{report:?}");
 }
@@ -703,17 +727,17 @@ async fn a_request_lost_at_a_stopping_instance_is_lost_until_that_is_accepted() 
             ..Defects::default()
         };
         let target = fake(defects).await;
-        let none_lost = Step::Measure {
+        let none_lost = Step::Measure(Measure {
             name: "requests_lost".to_owned(),
             at_most: Some(0.0),
             at_least: None,
-        };
+        });
         let mut scenario = Scenario::new("test", "");
         scenario.steps = vec![
             submit(),
             start(load()),
             hold(UNTIL_ANSWERED),
-            Step::StopAll,
+            Step::StopAll(StopAll),
             none_lost,
         ];
         let mut request = RunRequest::default();
@@ -767,11 +791,11 @@ async fn a_gap_in_writing_is_measured_within_20_ms() {
         inject(Fault::Kill, 1),
         expect(Condition::Leader, PATIENCE),
         more("writes", 30),
-        Step::Heal {
+        Step::Heal(Heal {
             fault: Fault::Kill,
             of: None,
-        },
-        Step::StopAll,
+        }),
+        Step::StopAll(StopAll),
     ];
     let report = run_on(&target, steps).await;
     assert_eq!(report.verdict, Verdict::Passed, "{report:?}");
@@ -852,15 +876,15 @@ async fn after_the_time_limit_steps_up_to_the_last_stop_are_skipped() {
     let steps = vec![
         inject(Fault::Pause, 2),
         hold(10),
-        Step::Heal {
+        Step::Heal(Heal {
             fault: Fault::Pause,
             of: None,
-        },
+        }),
         // Steps after the healing that wait for the cluster are not part of the fault.
         hold(1),
         inject(Fault::Pause, 3),
         hold(60_000),
-        Step::StopAll,
+        Step::StopAll(StopAll),
         hold(1),
     ];
     let request = RunRequest {

@@ -10,15 +10,16 @@ use super::*;
 #[tokio::test(flavor = "multi_thread")]
 async fn for_each_runs_its_steps_for_one_agent_after_the_other() {
     let target = fake(Defects::default()).await;
-    let steps = vec![Step::ForEach {
+    let steps = vec![Step::ForEach(ForEach {
         agents: AgentSelector::Followers,
         steps: vec![
-            Step::Restart {
+            Step::Restart(Restart {
                 on: AgentSelector::Each,
-            },
+                stop: StopOptions::default(),
+            }),
             expect(Condition::Voters { healthy: None }, PATIENCE),
         ],
-    }];
+    })];
     let report = run_on(&target, steps).await;
     assert_eq!(report.verdict, Verdict::Passed, "{report:?}");
     assert_eq!(
@@ -74,7 +75,12 @@ async fn only_a_heartbeat_after_the_begin_of_the_step_counts() {
             lock(&cluster).last_heartbeat = Instant::now();
         }
     });
-    let report = run(&scenario(vec![Step::WaitForHeartbeats]), &target, request).await;
+    let report = run(
+        &scenario(vec![Step::WaitForHeartbeats(WaitForHeartbeats)]),
+        &target,
+        request,
+    )
+    .await;
     assert_eq!(report.verdict, Verdict::Passed, "{report:?}");
     assert_ne!(
         lock(&target.cluster).last_heartbeat,
@@ -86,14 +92,17 @@ async fn only_a_heartbeat_after_the_begin_of_the_step_counts() {
 #[tokio::test(flavor = "multi_thread")]
 async fn only_throughout_counts_a_client_that_has_sent_no_heartbeat_since_its_fault() {
     let all_ready = || Condition::Nodes { ready: Some(3) };
-    let cut_off = || Step::Inject {
-        fault: Fault::Isolate,
-        on: AgentSelector::Named(vec![AgentName::new(Role::Client, 1)]),
+    let cut_off = || {
+        Step::Inject(Inject::new(
+            Fault::Isolate,
+            AgentSelector::Named(vec![AgentName::new(Role::Client, 1)]),
+        ))
     };
-    let watch = Step::Hold {
-        that: Some(all_ready()),
-        lasting: Duration::from_millis(1),
-    };
+    let watch = Step::Expect(Expect::new(
+        all_ready(),
+        When::Throughout,
+        Duration::from_millis(1),
+    ));
     let report = run_on(&fake(Defects::default()).await, vec![cut_off(), watch]).await;
     assert_eq!(report.verdict, Verdict::Passed, "{report:?}");
     let warning = "warning: \"expect 3 nodes ready and eligible\" has passed, but `client-1` has sent no new heartbeat";
@@ -114,16 +123,13 @@ async fn only_throughout_counts_a_client_that_has_sent_no_heartbeat_since_its_fa
 #[tokio::test(flavor = "multi_thread")]
 async fn a_failed_step_inside_for_each_ends_the_run() {
     let target = fake(Defects::default()).await;
-    let steps = vec![Step::ForEach {
+    let steps = vec![Step::ForEach(ForEach {
         agents: AgentSelector::Followers,
         steps: vec![
-            Step::Inject {
-                fault: Fault::Pause,
-                on: AgentSelector::Each,
-            },
+            Step::Inject(Inject::new(Fault::Pause, AgentSelector::Each)),
             impossible(),
         ],
-    }];
+    })];
     let report = run_on(&target, steps).await;
     assert_eq!(report.verdict, Verdict::Failed, "{report:?}");
     assert_eq!(target.calls(), ["pause server-2", "resume server-2"]);
@@ -144,7 +150,12 @@ async fn a_load_knows_the_instances_when_its_step_has_passed() {
             .values_mut()
             .for_each(|slot| *slot = state.clone());
     });
-    let steps = vec![submit(), start(load()), more("requests", 10), Step::StopAll];
+    let steps = vec![
+        submit(),
+        start(load()),
+        more("requests", 10),
+        Step::StopAll(StopAll),
+    ];
     let report = run(&scenario(steps), &target, request).await;
     assert_eq!(report.verdict, Verdict::Passed, "{report:?}");
     assert!(measured(&report, "requests_answered") > 0.0);
@@ -154,9 +165,9 @@ async fn a_load_knows_the_instances_when_its_step_has_passed() {
 async fn parallel_waits_for_all_steps_and_reports_the_worst() {
     let target = fake(Defects::default()).await;
     let begun = Instant::now();
-    let steps = vec![Step::Parallel {
+    let steps = vec![Step::Parallel(Parallel {
         steps: vec![hold(400), hold(400), impossible()],
-    }];
+    })];
     let report = run_on(&target, steps).await;
     assert_eq!(report.verdict, Verdict::Failed, "{report:?}");
     assert!(begun.elapsed() >= Duration::from_millis(400));
@@ -167,12 +178,12 @@ async fn parallel_runs_all_steps_at_the_same_time() {
     let target = fake(Defects::default()).await;
     // The first step passes only after the second one.
     let one_is_gone = expect(Condition::Nodes { ready: Some(2) }, PATIENCE);
-    let kill = Step::Inject {
-        fault: Fault::Kill,
-        on: AgentSelector::Named(vec![AgentName::new(Role::Client, 1)]),
-    };
+    let kill = Step::Inject(Inject::new(
+        Fault::Kill,
+        AgentSelector::Named(vec![AgentName::new(Role::Client, 1)]),
+    ));
     let steps = vec![one_is_gone, kill];
-    let report = run_on(&target, vec![Step::Parallel { steps }]).await;
+    let report = run_on(&target, vec![Step::Parallel(Parallel { steps })]).await;
     assert_eq!(report.verdict, Verdict::Passed, "{report:?}");
 }
 
@@ -184,9 +195,9 @@ async fn an_interruption_also_ends_nested_steps() {
         interrupt,
         ..on_event(TimelineEventKind::Injected, move || interrupter.interrupt())
     };
-    let script = scenario(vec![Step::Parallel {
+    let script = scenario(vec![Step::Parallel(Parallel {
         steps: vec![inject(Fault::Kill, 2), hold(60_000)],
-    }]);
+    })]);
     let report = run(&script, &target, request).await;
     assert_eq!(report.verdict, Verdict::Inconclusive);
     assert_eq!(reason(&report), "interrupted");
@@ -196,10 +207,7 @@ async fn an_interruption_also_ends_nested_steps() {
 #[tokio::test(flavor = "multi_thread")]
 async fn never_fails_as_soon_as_the_condition_is_true() {
     let target = fake(Defects::default()).await;
-    let never = |that| Step::Never {
-        that,
-        lasting: Duration::from_millis(300),
-    };
+    let never = |that| Step::Expect(Expect::new(that, When::Never, Duration::from_millis(300)));
     let report = run_on(&target, vec![never(Condition::Nodes { ready: Some(99) })]).await;
     assert_eq!(report.verdict, Verdict::Passed, "{report:?}");
     let report = run_on(&target, vec![never(Condition::Leader)]).await;
@@ -242,12 +250,12 @@ async fn a_lower_limit_is_checked() {
             submit(),
             start(load()),
             more("requests", 10),
-            Step::StopAll,
-            Step::Measure {
+            Step::StopAll(StopAll),
+            Step::Measure(Measure {
                 name: "requests_answered".into(),
                 at_most: None,
                 at_least: Some(least),
-            },
+            }),
         ]
     };
     let report = run_on(&target, script(1.0)).await;
@@ -261,14 +269,8 @@ async fn a_lower_limit_is_checked() {
 async fn last_also_chooses_agents_with_a_fault() {
     let target = fake(Defects::default()).await;
     let steps = vec![
-        Step::Inject {
-            fault: Fault::Pause,
-            on: AgentSelector::Follower,
-        },
-        Step::Inject {
-            fault: Fault::Isolate,
-            on: AgentSelector::Last,
-        },
+        Step::Inject(Inject::new(Fault::Pause, AgentSelector::Follower)),
+        Step::Inject(Inject::new(Fault::Isolate, AgentSelector::Last)),
     ];
     let report = run_on(&target, steps).await;
     assert_eq!(report.verdict, Verdict::Passed, "{report:?}");
@@ -293,6 +295,7 @@ async fn a_call_passes_only_with_the_expected_answer() {
             contains: None,
             check: [(path.to_owned(), value)].into(),
             within: None,
+            save: BTreeMap::new(),
         })]
     };
     let verdict_of = async |steps| run_on(&target, steps).await.verdict;
@@ -347,12 +350,13 @@ async fn a_dispatch_is_repeated_after_a_lost_leader_if_nomad_deduplicates_it() {
     for (version, verdict) in [("1.1.2", Verdict::Inconclusive), ("1.1.3", Verdict::Passed)] {
         let mut target = fake(defects).await;
         target.set_version(version);
-        let dispatch = Step::Dispatch {
+        let dispatch = Step::Dispatch(Dispatch {
             job: "resize".to_owned(),
             meta: BTreeMap::new(),
             payload: None,
             times: 3,
-        };
+            paced: false,
+        });
         let report = run_on(&target, vec![dispatch]).await;
         assert_eq!(report.verdict, verdict, "{version}: {report:?}");
         if verdict == Verdict::Passed {
@@ -396,12 +400,13 @@ async fn notes_of_the_target_and_the_options_are_in_the_report() {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_upgraded_cluster_is_not_used_again() {
     let mut target = fake(Defects::default()).await;
-    let script = scenario(vec![Step::ForEach {
+    let script = scenario(vec![Step::ForEach(ForEach {
         agents: AgentSelector::Followers,
-        steps: vec![Step::Upgrade {
+        steps: vec![Step::Upgrade(Upgrade {
             on: AgentSelector::Each,
-        }],
-    }]);
+            stop: StopOptions::default(),
+        })],
+    })]);
     let report = run(&script, &target, RunRequest::with_seed(1)).await;
     assert_eq!(report.verdict, Verdict::Skipped, "{report:?}");
     assert!(reason(&report).contains("--upgrade-to"), "{report:?}");
@@ -423,14 +428,11 @@ async fn an_upgraded_cluster_is_not_used_again() {
 async fn the_engine_is_restarted_once_and_servers_are_started_first() {
     let mut target = fake(Defects::default()).await;
     let script = scenario(vec![
-        Step::Inject {
-            fault: Fault::RestartEngine,
-            on: AgentSelector::Everyone,
-        },
-        Step::Heal {
+        Step::Inject(Inject::new(Fault::RestartEngine, AgentSelector::Everyone)),
+        Step::Heal(Heal {
             fault: Fault::RestartEngine,
             of: None,
-        },
+        }),
     ]);
     let report = run(&script, &target, RunRequest::with_seed(1)).await;
     assert_eq!(report.verdict, Verdict::Skipped, "{report:?}");

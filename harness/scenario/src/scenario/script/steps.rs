@@ -7,9 +7,9 @@ use rehearse_nomad::spec::Role;
 use rehearse_nomad::spelling::suggest;
 
 use crate::fault::Fault;
-use crate::grammar::{ArgumentValue, Keyword, KeywordArguments};
+use crate::grammar::{Keyword, KeywordArguments};
 use crate::pick::{self, AgentSelector, has_role};
-use crate::probe::{PROBES, probe_words};
+use crate::probe::{build_probe, probe_words};
 use crate::scenario::ScenarioProblem;
 use crate::scenario::reader::{Reader, Span, Started};
 use crate::scenario::reference::quoted_list;
@@ -72,9 +72,6 @@ impl Reader<'_> {
         if let Some(what) = label_meaning(form) {
             let (text, place) = self.parse_label(block, what)?;
             (statement.object, statement.args) = self.parse_object(form, block, &text, place)?;
-            statement
-                .args
-                .put(ParsedStepBlock::LABEL, ArgumentValue::Text(text));
         } else {
             self.refuse_label(block);
             statement.args = self.parse_arguments(block, &Vec::from_iter(form.args), None);
@@ -116,10 +113,10 @@ impl Reader<'_> {
                 let words: Vec<_> = probe_words().collect();
                 known.extend(self.find_word("probe", &words, text, place)?.args);
                 let args = self.parse_arguments(block, &known, Some(text));
-                let released = PROBES.iter().find(|word| word.name == text);
-                let good = released.filter(|_| self.problems.is_empty());
-                let object = good.map(|word| BlockLabel::Probe((word.build)(&args)));
-                Some((object, args))
+                if !self.problems.is_empty() {
+                    return Some((None, args));
+                }
+                Some((build_probe(text, &args).map(BlockLabel::Probe), args))
             }
             BlockLabelKind::Workload => {
                 let Some(word) = self.find_word("workload", WORKLOADS, text, place.clone()) else {

@@ -10,18 +10,22 @@ mod objects;
 mod refusal;
 mod state;
 
+use std::fmt;
 use std::time::Duration;
 
 use rehearse_jobspec::config::hcl::Block;
 use rehearse_nomad::advisories;
 use rehearse_nomad::client::{Api, ApiError};
 use rehearse_nomad::finding::RunFindingKind;
+use rehearse_nomad::target::Capability;
 use semver::Version;
+use serde::Serialize;
 use serde_json::Value;
 
 use self::forecast::Forecast;
-use super::{Step, StepContext, StepError, StepSyntax};
+use super::{Action, Step, StepContext, StepError, StepSyntax};
 use crate::failure_kind::StepFailureKind;
+use crate::grammar::Topic;
 use crate::lists::first_few;
 
 /// For lists and snapshots of large clusters.
@@ -33,18 +37,20 @@ const NAMES_MAX: usize = 5;
 
 pub(super) const BEFORE: StepSyntax = StepSyntax {
     name: "before_upgrade",
+    topic: Topic::Upgrades,
     about: "records the servers' state and what they say about each job, and fails if the next version cannot load that state",
     example: "before_upgrade {}",
-    build: |_| Step::BeforeUpgrade,
+    build: |_| Step::BeforeUpgrade(BeforeUpgrade),
     ..StepSyntax::USUAL
 };
 
 pub(super) const AFTER: StepSyntax = StepSyntax {
     name: "after_upgrade",
+    topic: Topic::Upgrades,
     about: "fails if the upgraded servers have lost something since `before_upgrade`, or would reject, restart or partly \
             ignore a job, or reject the files of `--agent-config`",
     example: "after_upgrade {}",
-    build: |_| Step::AfterUpgrade,
+    build: |_| Step::AfterUpgrade(AfterUpgrade),
     ..BEFORE
 };
 
@@ -100,95 +106,123 @@ fn parties(context: &StepContext<'_>) -> Result<(Api, Version, Version), StepErr
     }
 }
 
-pub(super) async fn before(context: &StepContext<'_>) -> Result<String, StepError> {
-    let (api, _, new) = parties(context)?;
-    let read = async {
-        let state = state::read(&api).await?;
-        Ok::<_, ApiError>(StateBeforeUpgrade {
-            jobs: jobs::read(&context.recorder, &api, &state.live_jobs).await?,
-            nodes: state::read_nodes(&api, &state).await?,
-            // Only a copy may be written to.
-            objects: if context.target.has_snapshot() {
-                objects::read(&api).await?
-            } else {
-                Vec::new()
-            },
-            state,
-            snapshot: api.snapshot().await?,
-        })
-    };
-    let before = read.await.map_err(StepError::inconclusive)?;
-    if files::loads(context, true, &before.snapshot).await == Some(false)
-        && files::loads(context, false, &before.snapshot).await == Some(true)
-    {
-        return Err(StepFailureKind::Refused.error(format!(
-            "Nomad {new} cannot load this state: `nomad operator snapshot state` shows why"
-        )));
+/// The step `before_upgrade`.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct BeforeUpgrade;
+
+impl fmt::Display for BeforeUpgrade {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("record the state and the jobs")
     }
-    let seen = before.state.to_string();
-    context.lock().before = Some(before);
-    Ok(seen)
 }
 
-pub(super) async fn after(context: &StepContext<'_>) -> Result<String, StepError> {
-    let (api, old, new) = parties(context)?;
-    let before = context.lock().before.take();
-    let before = before
-        .filter(|_| context.upgraded().is_some())
-        .ok_or_else(|| {
-            StepError::inconclusive("this needs `before_upgrade` and `upgrade` first")
-        })?;
-    let mut found = Forecast::default();
-    let now = state::read(&api).await.map_err(StepError::inconclusive)?;
-    state::compare(&before.state, &now, &mut found);
-    let agents = context
-        .inputs
-        .agent_files
-        .iter()
-        .map(|agent| (agent.name.as_str(), agent.config()))
-        .collect();
-    let upgrade = Upgrade {
-        old: old.clone(),
-        new: new.clone(),
-        jobs: &before.jobs,
-        nodes: &before.nodes,
-        agents,
-    };
-    jobs::compare(&context.recorder, &api, &upgrade, &mut found)
-        .await
-        .map_err(StepError::inconclusive)?;
-    objects::compare(&api, &before.objects, &upgrade, &mut found)
-        .await
-        .map_err(StepError::inconclusive)?;
-    Box::pin(clients::compare(context, &upgrade, &mut found)).await;
-    files::compare(context, &new, &mut found).await?;
-    guide::apply(&upgrade, &mut found);
-    for why in &context.inputs.unsupported {
-        found.add(RunFindingKind::Problem, why);
-    }
-    if context.inputs.unsupported.is_empty() {
-        found.add(
-            RunFindingKind::Note,
-            format!("Nomad supports an upgrade of servers from {old} to {new}"),
-        );
-    }
-    for (kind, version) in [
-        (RunFindingKind::Warning, &new),
-        (RunFindingKind::Note, &old),
-    ] {
-        for caution in advisories::cautions(version) {
-            found.add(kind, caution);
+impl Action for BeforeUpgrade {
+    async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
+        let (api, _, new) = parties(context)?;
+        let read = async {
+            let state = state::read(&api).await?;
+            Ok::<_, ApiError>(StateBeforeUpgrade {
+                jobs: jobs::read(&context.recorder, &api, &state.live_jobs).await?,
+                nodes: state::read_nodes(&api, &state).await?,
+                // Only a copy may be written to.
+                objects: if context.target.has_snapshot() {
+                    objects::read(&api).await?
+                } else {
+                    Vec::new()
+                },
+                state,
+                snapshot: api.snapshot().await?,
+            })
+        };
+        let before = read.await.map_err(StepError::inconclusive)?;
+        if files::loads(context, true, &before.snapshot).await == Some(false)
+            && files::loads(context, false, &before.snapshot).await == Some(true)
+        {
+            return Err(StepFailureKind::Refused.error(format!(
+                "Nomad {new} cannot load this state: `nomad operator snapshot state` shows why"
+            )));
         }
+        let seen = before.state.to_string();
+        context.lock().before = Some(before);
+        Ok(seen)
     }
-    try_way_back(context, &before, &mut found).await?;
-    if context.target.has_snapshot() {
-        let text = "what happens when a server replays its Raft log, which a snapshot does not contain. `server-upgrade` tries that with a sample job";
-        found.add(RunFindingKind::NotTested, text);
+
+    fn needs(&self) -> Vec<Capability> {
+        vec![Capability::Upgrade, Capability::RealNomad]
     }
-    if before.jobs.is_empty() {
-        found.without_jobs(context.inputs.has_job_files, context.target.has_snapshot());
+}
+
+/// The step `after_upgrade`.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct AfterUpgrade;
+
+impl fmt::Display for AfterUpgrade {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("compare the state, the jobs and the agents' files")
     }
-    found.verdict(before.jobs.len(), &mut context.lock().findings)
+}
+
+impl Action for AfterUpgrade {
+    async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
+        let (api, old, new) = parties(context)?;
+        let before = context.lock().before.take();
+        let before = before
+            .filter(|_| context.upgraded().is_some())
+            .ok_or_else(|| {
+                StepError::inconclusive("this needs `before_upgrade` and `upgrade` first")
+            })?;
+        let mut found = Forecast::default();
+        let now = state::read(&api).await.map_err(StepError::inconclusive)?;
+        state::compare(&before.state, &now, &mut found);
+        let agents = context
+            .inputs
+            .agent_files
+            .iter()
+            .map(|agent| (agent.name.as_str(), agent.config()))
+            .collect();
+        let upgrade = Upgrade {
+            old: old.clone(),
+            new: new.clone(),
+            jobs: &before.jobs,
+            nodes: &before.nodes,
+            agents,
+        };
+        jobs::compare(&context.recorder, &api, &upgrade, &mut found)
+            .await
+            .map_err(StepError::inconclusive)?;
+        objects::compare(&api, &before.objects, &upgrade, &mut found)
+            .await
+            .map_err(StepError::inconclusive)?;
+        Box::pin(clients::compare(context, &upgrade, &mut found)).await;
+        files::compare(context, &new, &mut found).await?;
+        guide::apply(&upgrade, &mut found);
+        for why in &context.inputs.unsupported {
+            found.add(RunFindingKind::Problem, why);
+        }
+        if context.inputs.unsupported.is_empty() {
+            found.add(
+                RunFindingKind::Note,
+                format!("Nomad supports an upgrade of servers from {old} to {new}"),
+            );
+        }
+        for (kind, version) in [
+            (RunFindingKind::Warning, &new),
+            (RunFindingKind::Note, &old),
+        ] {
+            for caution in advisories::cautions(version) {
+                found.add(kind, caution);
+            }
+        }
+        try_way_back(context, &before, &mut found).await?;
+        if context.target.has_snapshot() {
+            let text = "what happens when a server replays its Raft log, which a snapshot does not contain. `server-upgrade` tries that with a sample job";
+            found.add(RunFindingKind::NotTested, text);
+        }
+        if before.jobs.is_empty() {
+            found.without_jobs(context.inputs.has_job_files, context.target.has_snapshot());
+        }
+        found.verdict(before.jobs.len(), &mut context.lock().findings)
+    }
 }
 
 async fn try_way_back(

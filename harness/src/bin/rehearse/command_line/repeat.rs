@@ -100,6 +100,8 @@ pub fn secret_variable(value: &str) -> Option<(&str, &str)> {
 mod tests {
     use clap::CommandFactory as _;
 
+    use rehearse_scenario::step::{PutVariable, Step};
+
     use super::*;
 
     #[test]
@@ -146,10 +148,10 @@ mod tests {
         let line = ["rehearse", "run", "a", "--var", "word=OpenSesame42"];
         let matches = crate::Cli::command().try_get_matches_from(line).unwrap();
         let invocation = CommandInvocation::new(&matches, &Default::default());
-        let step = rehearse_scenario::step::Step::PutVariable {
+        let step = Step::PutVariable(PutVariable {
             path: "shop".to_owned(),
             items: [("a".to_owned(), "OpenSesame42".to_owned())].into(),
-        };
+        });
         let scenario = Scenario::new("a", "").then(step);
         assert_eq!(
             options(&invocation.with_scenarios([&scenario])),

@@ -454,6 +454,6 @@ pub(super) const RULES: &[Rule] = &[
 
 fn submissions(scenario: &Scenario) -> usize {
     let mut steps = scenario.all_steps();
-    steps.retain(|step| matches!(step, Step::Submit { .. }));
+    steps.retain(|step| matches!(step, Step::Submit(_)));
     steps.len()
 }

@@ -13,7 +13,7 @@ use rehearse_nomad::listing::ListingDepth;
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_plan::lists::quoted;
 use rehearse_scenario::scenario::{self, Scenario};
-use rehearse_scenario::step::Step;
+use rehearse_scenario::step::{ForEach, InRegion, Step};
 
 use crate::command_line::secrets;
 use crate::context::Context;
@@ -166,9 +166,9 @@ fn steps(all: &[Step], prefix: &str, lines: &mut Vec<String>) {
         let number = format!("{prefix}{}", number + 1);
         let indent = "  ".repeat(prefix.matches('.').count() + 1);
         let text = match step {
-            Step::Parallel { .. } => "at the same time:".to_owned(),
-            Step::ForEach { agents, .. } => format!("for each of {agents}:"),
-            Step::InRegion { region, .. } => format!("in region `{region}`:"),
+            Step::Parallel(_) => "at the same time:".to_owned(),
+            Step::ForEach(ForEach { agents, .. }) => format!("for each of {agents}:"),
+            Step::InRegion(InRegion { region, .. }) => format!("in region `{region}`:"),
             _ => step.to_string(),
         };
         lines.push(format!("{indent}{number}. {text}"));
