@@ -26,6 +26,7 @@ mod restore;
 mod result;
 mod steps;
 mod strain;
+mod supervisor;
 mod undo;
 mod watch;
 
@@ -43,6 +44,7 @@ use rehearse_nomad::target::{Capability, Target};
 use rehearse_nomad::timeline::{TimelineEventKind, TimelineRecorder, millis};
 use rehearse_nomad::{finding, spent};
 
+use self::supervisor::Supervisor;
 use crate::compare::LastResults;
 use crate::inventory::{self, Inventory};
 use crate::job_test::diagnosis::{self, FailureWatcher, reporting};
@@ -497,7 +499,16 @@ async fn run_and_check(
     last_check::prepare(context).await;
     let cut = watch::wait_for_early_end(context.clone(), request.interrupt.clone());
     let context = &context.cut_by(cut.boxed().shared());
-    match steps::run(scenario, request, context, failure_watcher, report).await {
+    let mut supervisor = Supervisor::start(
+        &scenario.steps,
+        request.until,
+        context,
+        failure_watcher,
+        report,
+    );
+    let result = steps::run(&scenario.steps, context, &mut supervisor, report).await;
+    supervisor.finish(context, report);
+    match result {
         StepsResult::Passed => match Box::pin(last_check::run(context)).await {
             Ok(()) => StepsResult::Passed,
             Err(error) => StepsResult::of(error, false),

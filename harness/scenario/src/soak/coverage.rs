@@ -12,8 +12,8 @@ use crate::step::{Inject, Step};
 
 /// Counts which operator actions Nomad has accepted before, during and after each fault of a soak test.
 #[derive(Default)]
-pub(crate) struct SoakCoverage {
-    pub(crate) reached: ActionCoverage,
+pub(super) struct SoakCoverage {
+    pub(super) reached: ActionCoverage,
     jobs: BTreeMap<String, SampleJob>,
     /// The actions since the last fault, healing or check.
     actions: Vec<&'static str>,
@@ -24,7 +24,7 @@ pub(crate) struct SoakCoverage {
 
 impl SoakCoverage {
     /// Takes a step that has had its effect.
-    pub(crate) fn record(&mut self, step: &Step) {
+    pub(super) fn record(&mut self, step: &Step) {
         let fault = match step {
             Step::Inject(Inject {
                 fault,
@@ -85,7 +85,7 @@ impl SoakCoverage {
     }
 }
 
-pub(crate) fn measures(reached: &ActionCoverage, took: Duration) -> Vec<Measure> {
+pub(super) fn measures(reached: &ActionCoverage, took: Duration) -> Vec<Measure> {
     if reached.is_empty() {
         return Vec::new();
     }

@@ -7,9 +7,11 @@
 //! healed, the cluster is healthy again within a time limit. With long faults, the allocations of a lost client
 //! are replaced, too.
 
-pub(crate) mod coverage;
-pub(crate) mod purge;
+mod coverage;
+mod purge;
 pub mod scheduler;
+mod scheduler_run;
+mod time_limit;
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -17,6 +19,9 @@ use std::time::Duration;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
 use rand::{Rng as _, SeedableRng as _};
+
+pub(crate) use self::scheduler_run::SchedulerSoakRun;
+pub(crate) use self::time_limit::TimeLimit;
 
 /// The options of a soak test.
 #[derive(Clone, Debug)]

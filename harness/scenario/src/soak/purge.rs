@@ -14,7 +14,7 @@ const INTERVAL: Duration = Duration::from_millis(50);
 const WITHIN: Duration = Duration::from_secs(3);
 
 /// Returns a note about the bug, if this version has it.
-pub(crate) fn known_crash(version: &str) -> Option<String> {
+pub(super) fn known_crash(version: &str) -> Option<String> {
     let fixed = CRASH_ON_PURGE.fixed_after(&version.parse().ok()?)?;
     Some(format!(
         "purging a job while it is being scheduled can crash all servers of Nomad {version} (fixed in {fixed}: \
@@ -23,7 +23,7 @@ pub(crate) fn known_crash(version: &str) -> Option<String> {
 }
 
 /// `Api::purge_job` is safer, but stops the job first. The soak must also purge jobs that run.
-pub(crate) async fn wait_for_evaluations(context: &StepContext<'_>, job: &JobName) {
+pub(super) async fn wait_for_evaluations(context: &StepContext<'_>, job: &JobName) {
     let agents = context.untouched().in_namespace(&job.namespace);
     let look = || async {
         match agents
