@@ -20,7 +20,7 @@ use rehearse_scenario::guard::{
     ChangesToUndo, Lease, LeaseError, LeasePurpose, LiveRunGuard, listed, marked_nodes,
 };
 use rehearse_scenario::runner::{self, UndoOutcome, UndoScope};
-use rehearse_scenario::step::journal::{JournalChange, RunChange, RunEntry};
+use rehearse_scenario::step::journal::{RunChange, RunEntry};
 
 use crate::failure::Failure;
 
@@ -85,10 +85,10 @@ async fn to_undo(
     let mut lines: Vec<String> = entries.iter().map(description).collect();
     for RunEntry { change, .. } in journal::look(&folder.run_journal())? {
         match &change {
-            RunChange::Other(JournalChange::Submit { before: None, .. }) => {
+            RunChange::Submit(job) if job.before.is_none() => {
                 lines.push(format!("remove {change}"))
             }
-            RunChange::Other(JournalChange::Submit { .. }) => {
+            RunChange::Submit(_) => {
                 lines.push(format!("register {change} as it was before the run"))
             }
             RunChange::Inject { .. } if machines.is_none() || !is_known_to_machines(&change) => {
@@ -352,7 +352,7 @@ impl Healer<'_> {
                 return Ok(());
             }
             strike(folder, |change| {
-                matches!(change, RunChange::Other(_)) || is_known_to_machines(change)
+                !matches!(change, RunChange::Inject { .. }) || is_known_to_machines(change)
             })?;
         }
         // What is left now comes from a release that had no lease.

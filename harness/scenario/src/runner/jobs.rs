@@ -31,9 +31,9 @@ pub(super) async fn remove(context: &StepContext<'_>) -> Vec<String> {
     let agents = context.everywhere().without(&context.ledger.touched());
     let mut notes = Vec::new();
     for own in &context.run_jobs() {
-        let (left, name) = (&own.left, context.name_of(own));
-        let agents = agents.of_region(left.region.as_deref());
-        let (job, agents) = (&left.id, agents.in_namespace(&name.namespace));
+        let name = context.name_of(own);
+        let agents = agents.of_region(own.region.as_deref());
+        let (job, agents) = (&own.id, agents.in_namespace(&name.namespace));
         let index = match owner(context, &agents, job).await {
             Ok(JobOwnership::Ours(index)) => index,
             Ok(JobOwnership::Theirs(_)) => {
@@ -45,7 +45,7 @@ pub(super) async fn remove(context: &StepContext<'_>) -> Vec<String> {
                 continue;
             }
         };
-        if let Some(before) = &left.before {
+        if let Some(before) = &own.before {
             notes.push(
                 match restore_job(&agents, job, before, index, context.target.is_live()).await {
                     Ok(()) => {

@@ -13,8 +13,8 @@ use super::{fitness, jobs};
 use crate::fault::Fault;
 use crate::guard::{self, JobOwnership, LiveRunGuard};
 use crate::step::inputs::StepInputs;
-use crate::step::journal::{JournalChange, RunChange, RunEntry, RunJournal};
-use crate::step::{JobToRemove, RunJob, StepContext, heal_all};
+use crate::step::journal::{RunChange, RunEntry, RunJournal};
+use crate::step::{JobToRemove, StepContext, heal_all};
 
 /// Which changes to undo.
 #[derive(Clone, Copy, Debug)]
@@ -75,7 +75,7 @@ pub fn machine_faults_by_hand(
     for entry in journal::look::<RunEntry>(&path)? {
         match entry.change {
             // A run undoes all earlier changes before it begins.
-            RunChange::Other(JournalChange::Begin { .. }) => return Ok(Vec::new()),
+            RunChange::Begin { .. } => return Ok(Vec::new()),
             RunChange::Inject { fault, agent } if fault.is_of_machine() => {
                 faults.push((fault, agent));
             }
@@ -112,7 +112,7 @@ pub async fn undo_except(
     }
     let context = StepContext::without_run(target).journaled(Some(journal.clone()));
     for entry in wanted.iter().rev() {
-        add_to_scene(&context, &entry.change);
+        add_to_context(&context, &entry.change);
     }
     let mut notes = heal_all(&context).await;
     if matches!(extent, UndoScope::All) {
@@ -123,22 +123,21 @@ pub async fn undo_except(
         journal.end(false);
     }
     let still = journal.remaining();
-    let (mut left, mut undone) = (Vec::new(), Vec::new());
+    let mut outcome = UndoOutcome {
+        notes,
+        ..UndoOutcome::default()
+    };
     for entry in wanted {
-        if matches!(entry.change, RunChange::Other(JournalChange::Begin { .. })) {
+        if matches!(entry.change, RunChange::Begin { .. }) {
             continue;
         }
         if still.iter().any(|other| other.number == entry.number) {
-            left.push(entry.change);
+            outcome.left.push(entry.change);
         } else {
-            undone.push(entry.change);
+            outcome.undone.push(entry.change);
         }
     }
-    Ok(UndoOutcome {
-        undone,
-        left,
-        notes,
-    })
+    Ok(outcome)
 }
 
 /// Removes or restores the jobs in a guard's lease. A job that was replaced comes from the `journal` if it is there, and
@@ -153,16 +152,12 @@ pub async fn undo_jobs(
         guard: Some(guard.clone()),
         ..StepInputs::default()
     });
-    let (mut outcome, mut ours) = (UndoOutcome::default(), Vec::new());
+    let mut outcome = UndoOutcome::default();
+    let mut ours = Vec::new();
     for (id, job) in &guard.lease.changes().jobs {
-        let left = JobToRemove {
+        let mut own = JobToRemove {
             id: id.clone(),
-            region: None,
-            before: None,
-        };
-        let mut own = RunJob {
-            namespace: None,
-            left,
+            ..JobToRemove::default()
         };
         if let JobOwnership::Theirs(_) = context
             .agents
@@ -174,11 +169,11 @@ pub async fn undo_jobs(
         }
         ours.push(id.clone());
         if let Some(version) = job.replaced {
-            own.left.before = context
+            own.before = context
                 .agents
                 .ask(|api| replaced_job(api, id, version, journal))
                 .await?;
-            if own.left.before.is_none() {
+            if own.before.is_none() {
                 outcome.notes.push(format!("Nomad no longer has version {version} of `{id}`: heal on the computer of the run, or deploy the job again"));
                 continue;
             }
@@ -193,10 +188,9 @@ pub async fn undo_jobs(
         } else {
             &mut outcome.undone
         };
-        list.push(RunChange::Other(JournalChange::Submit {
+        list.push(RunChange::Submit(JobToRemove {
             id,
-            region: None,
-            before: None,
+            ..JobToRemove::default()
         }));
     }
     Ok(outcome)
@@ -209,10 +203,10 @@ async fn replaced_job(
     journal: &[RunEntry],
 ) -> Result<Option<Value>, ApiError> {
     for entry in journal {
-        if let RunChange::Other(JournalChange::Submit { id, before, .. }) = &entry.change
-            && id == wanted
+        if let RunChange::Submit(job) = &entry.change
+            && job.id == wanted
         {
-            return Ok(before.clone());
+            return Ok(job.before.clone());
         }
     }
     let mut job = guard::versions(&api, wanted).await?.remove(&version);
@@ -224,11 +218,11 @@ async fn replaced_job(
 }
 
 /// Adds a change to the context, as if its own steps had made it.
-fn add_to_scene(context: &StepContext<'_>, change: &RunChange) {
-    if let RunChange::Inject { fault, agent } = change {
-        context.ledger.add(*fault, agent);
-    } else if let Some(job) = change.job() {
-        context.adopt_job(job);
+fn add_to_context(context: &StepContext<'_>, change: &RunChange) {
+    match change {
+        RunChange::Inject { fault, agent } => context.ledger.add(*fault, agent),
+        RunChange::Submit(job) => context.adopt_job(job.clone()),
+        RunChange::Begin { .. } => {}
     }
 }
 

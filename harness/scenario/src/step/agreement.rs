@@ -214,7 +214,7 @@ impl<'a, 't> Comparison<'a, 't> {
     /// Other people's objects are none of our business.
     async fn read_own_jobs(&self, api: &Api) -> Result<Indexes, ApiError> {
         let mut indexes = Indexes::new();
-        for job in self.context.jobs() {
+        for job in self.context.run_jobs() {
             let found = get(api, &format!("job/{}", segment(&job.id)), Query::default()).await?;
             indexes.extend(JOBS.entry(&found));
         }

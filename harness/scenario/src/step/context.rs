@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, Shared, join_all};
-use rand::SeedableRng;
 use rand::rngs::StdRng;
 use rehearse_nomad::companion::Product;
 use rehearse_nomad::directory::AgentDirectory;
@@ -20,7 +19,7 @@ use rehearse_nomad::timeline::{TimelineEventKind, TimelineRecorder};
 use semver::Version;
 
 use super::inputs::StepInputs;
-use super::jobs::{Registered, RunJob};
+use super::jobs::{JobToRemove, Registered};
 use super::journal::RunJournal;
 use super::slowdown::LoadHistory;
 use super::{ActiveFault, ActiveFaults, StepError, StepPosition, measure_in};
@@ -107,7 +106,7 @@ pub(super) struct SharedState {
     /// Whether a job that names the socket of the Task API was submitted.
     pub uses_task_api: bool,
     pub measures: Vec<Measure>,
-    pub jobs: Vec<RunJob>,
+    pub jobs: Vec<JobToRemove>,
     pub registered: Vec<Registered>,
     /// The last snapshot of the servers' state.
     pub snapshot: Option<Arc<[u8]>>,

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::journal::JournalError;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::submitted::replaces_deployment;
@@ -16,22 +17,18 @@ use crate::job::adapt::json::{list, services, text};
 use crate::probe::{AnyProbe, Condition};
 
 /// A job that must be removed at the end of the run.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct JobToRemove {
-    /// Its ID.
     pub id: String,
+    /// `None` for that of the whole run: `default`, or the one that a live cluster was opened with.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub namespace: Option<String>,
     /// Its region, unless it is the cluster's first.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub region: Option<String>,
     /// The job with the same ID that it replaced, as it was registered.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub before: Option<Value>,
-}
-
-/// A [`JobToRemove`] with its namespace.
-#[derive(Clone, Debug, PartialEq)]
-pub(crate) struct RunJob {
-    /// `None` for that of the whole run: `default`, or the one that a live cluster was opened with.
-    pub namespace: Option<String>,
-    pub left: JobToRemove,
 }
 
 /// What the steps have made of a job that the servers have accepted.
@@ -58,16 +55,12 @@ pub(crate) enum JobLifetime {
 
 impl StepContext<'_> {
     /// Returns the jobs that the run registered.
-    pub fn jobs(&self) -> Vec<JobToRemove> {
-        self.run_jobs().into_iter().map(|job| job.left).collect()
-    }
-
-    pub(crate) fn run_jobs(&self) -> Vec<RunJob> {
+    pub(crate) fn run_jobs(&self) -> Vec<JobToRemove> {
         self.lock().jobs.clone()
     }
 
-    pub(crate) fn name_of(&self, job: &RunJob) -> JobName {
-        JobName::new(job.namespace.as_ref().unwrap_or(&self.home), &job.left.id)
+    pub(crate) fn name_of(&self, job: &JobToRemove) -> JobName {
+        JobName::new(job.namespace.as_ref().unwrap_or(&self.home), &job.id)
     }
 
     /// Returns the jobs that the run registered, and the user's, which an earlier run may have started.
@@ -111,13 +104,12 @@ impl StepContext<'_> {
     /// restored then.
     pub(super) fn record_job(&self, id: &str, before: Option<Value>) -> Result<(), JournalError> {
         let namespace = self.agents.namespace();
-        let job = RunJob {
+        let job = JobToRemove {
             namespace: (namespace != self.home).then(|| namespace.to_owned()),
-            left: JobToRemove {
-                id: id.to_owned(),
-                region: self.region_of_agents(),
-                before,
-            },
+
+            id: id.to_owned(),
+            region: self.region_of_agents(),
+            before,
         };
         if let Some(journal) = &self.journal {
             journal.record_job(&job)?;
@@ -127,19 +119,19 @@ impl StepContext<'_> {
     }
 
     /// Records a job that another run did not remove.
-    pub(crate) fn adopt_job(&self, job: RunJob) {
+    pub(crate) fn adopt_job(&self, job: JobToRemove) {
         self.lock().jobs.push(job);
     }
 
     /// Marks a job as removed, or as replaced by the earlier one.
-    pub(crate) async fn mark_job_removed(&self, job: &RunJob) {
+    pub(crate) async fn mark_job_removed(&self, job: &JobToRemove) {
         if let Some(journal) = &self.journal {
             journal.mark_job_removed(job);
         }
         if let Some(guard) = self.guard() {
             guard
                 .lease
-                .record(|changes| changes.jobs.retain(|id, _| *id != job.left.id))
+                .record(|changes| changes.jobs.retain(|id, _| *id != job.id))
                 .await;
         }
     }
@@ -149,7 +141,7 @@ impl StepContext<'_> {
         let (name, region) = (self.job_name(id), self.region_of_agents());
         let jobs = self.run_jobs();
         jobs.iter()
-            .any(|job| self.name_of(job) == name && job.left.region == region)
+            .any(|job| self.name_of(job) == name && job.region == region)
     }
 
     /// Records that the servers have accepted a job.

@@ -9,59 +9,22 @@ use rehearse_nomad::journal::{self, JournalError, NumberedJournalEntry};
 use rehearse_nomad::owner::OwnerProcess;
 use rehearse_nomad::spec::AgentName;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 
-use super::{ActiveFault, JobToRemove, RunJob};
+use super::{ActiveFault, JobToRemove};
 use crate::fault::Fault;
 use crate::mutex::lock;
 
 /// A change that a run made, as its journal records it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "did")]
-pub enum JournalChange {
-    /// The run started.
-    Begin {
-        /// The process.
-        owner: String,
-        /// The scenario.
-        scenario: String,
-    },
-    /// It injected a fault.
-    Inject {
-        /// The fault.
-        fault: Fault,
-        /// The agent.
-        agent: AgentName,
-    },
-    /// It registered a job.
-    Submit {
-        /// The job's ID.
-        id: String,
-        /// Its region, unless it is the cluster's first.
-        #[serde(skip_serializing_if = "Option::is_none", default)]
-        region: Option<String>,
-        /// The job with the same ID that it replaced, as it was registered.
-        #[serde(skip_serializing_if = "Option::is_none", default)]
-        before: Option<Value>,
-    },
-}
-
-/// Like [`JournalChange`], for any fault.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case", tag = "did")]
 pub enum RunChange {
+    /// The run started in the process `owner`.
+    Begin { owner: String, scenario: String },
     /// It injected a fault.
     Inject { fault: Fault, agent: AgentName },
-    /// It registered a job outside of the run's namespace.
-    SubmitTo {
-        namespace: String,
-        id: String,
-        region: Option<String>,
-        before: Option<Value>,
-    },
-    /// It began, or registered a job.
-    #[serde(untagged)]
-    Other(JournalChange),
+    /// It registered a job. Stored journals may call that `submit-to` if the job has a namespace.
+    #[serde(alias = "submit-to")]
+    Submit(JobToRemove),
 }
 
 /// A line of the journal.
@@ -79,22 +42,15 @@ impl NumberedJournalEntry for RunEntry {
     }
 }
 
-impl fmt::Display for JournalChange {
+impl fmt::Display for RunChange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Begin { scenario, .. } => write!(f, "the run of `{scenario}`"),
             Self::Inject { fault, agent } => write!(f, "`{fault}` on `{agent}`"),
-            Self::Submit { id, .. } => write!(f, "the job `{id}`"),
-        }
-    }
-}
-
-impl fmt::Display for RunChange {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Inject { fault, agent } => write!(f, "`{fault}` on `{agent}`"),
-            Self::SubmitTo { namespace, id, .. } => write!(f, "the job `{id}@{namespace}`"),
-            Self::Other(change) => write!(f, "{change}"),
+            Self::Submit(job) => match &job.namespace {
+                Some(namespace) => write!(f, "the job `{}@{namespace}`", job.id),
+                None => write!(f, "the job `{}`", job.id),
+            },
         }
     }
 }
@@ -105,36 +61,6 @@ impl RunChange {
             fault: injection.fault,
             agent: injection.agent.clone(),
         }
-    }
-
-    fn submit(job: &RunJob) -> Self {
-        let JobToRemove { id, region, before } = job.left.clone();
-        match job.namespace.clone() {
-            Some(namespace) => Self::SubmitTo {
-                namespace,
-                id,
-                region,
-                before,
-            },
-            None => Self::Other(JournalChange::Submit { id, region, before }),
-        }
-    }
-
-    /// Returns the job that it has registered.
-    pub(crate) fn job(&self) -> Option<RunJob> {
-        let (namespace, left) = match self.clone() {
-            Self::SubmitTo {
-                namespace,
-                id,
-                region,
-                before,
-            } => (Some(namespace), JobToRemove { id, region, before }),
-            Self::Other(JournalChange::Submit { id, region, before }) => {
-                (None, JobToRemove { id, region, before })
-            }
-            _ => return None,
-        };
-        Some(RunJob { namespace, left })
     }
 }
 
@@ -158,7 +84,7 @@ impl RunJournal {
     pub fn begin(&self, scenario: &str) -> Result<(), JournalError> {
         let owner = OwnerProcess::this().to_string();
         let scenario = scenario.to_owned();
-        self.record(RunChange::Other(JournalChange::Begin { owner, scenario }))
+        self.record(RunChange::Begin { owner, scenario })
     }
 
     /// Returns the changes that are not undone yet, the newest first.
@@ -170,8 +96,8 @@ impl RunJournal {
         self.record(RunChange::inject(injection))
     }
 
-    pub(super) fn record_job(&self, job: &RunJob) -> Result<(), JournalError> {
-        self.record(RunChange::submit(job))
+    pub(super) fn record_job(&self, job: &JobToRemove) -> Result<(), JournalError> {
+        self.record(RunChange::Submit(job.clone()))
     }
 
     /// Marks a fault as healed.
@@ -181,8 +107,8 @@ impl RunJournal {
     }
 
     /// Marks a job as removed, or as replaced by the earlier one.
-    pub(crate) fn mark_job_removed(&self, job: &RunJob) {
-        let change = RunChange::submit(job);
+    pub(crate) fn mark_job_removed(&self, job: &JobToRemove) {
+        let change = RunChange::Submit(job.clone());
         self.mark_undone(|recorded| *recorded == change);
     }
 
@@ -190,11 +116,9 @@ impl RunJournal {
     /// purpose do not.
     pub(crate) fn end(&self, keeps_jobs: bool) {
         let is_over = |change: &RunChange| match change {
-            RunChange::Other(JournalChange::Begin { .. }) => true,
-            RunChange::Other(JournalChange::Submit { .. }) | RunChange::SubmitTo { .. } => {
-                keeps_jobs
-            }
-            _ => false,
+            RunChange::Begin { .. } => true,
+            RunChange::Submit(_) => keeps_jobs,
+            RunChange::Inject { .. } => false,
         };
         while self.mark_undone(is_over) {}
     }
@@ -223,11 +147,37 @@ pub fn left_by_dead_runs(path: &Path) -> Result<Vec<RunEntry>, JournalError> {
     let left: Vec<RunEntry> = journal::look(path)?;
     // Only one run at a time can open the journal, so the newest entry shows which process has it open.
     let owner = left.iter().find_map(|entry| match &entry.change {
-        RunChange::Other(JournalChange::Begin { owner, .. }) => owner.parse::<OwnerProcess>().ok(),
+        RunChange::Begin { owner, .. } => owner.parse::<OwnerProcess>().ok(),
         _ => None,
     });
     match owner.and_then(|owner| owner.lives()) {
         Some(true) => Ok(Vec::new()),
         _ => Ok(left),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn both_stored_forms_of_a_job_are_read_and_keep_their_namespace() {
+        for (mut line, expected) in [
+            (json!({ "did": "submit", "id": "web" }), "the job `web`"),
+            (
+                json!({ "did": "submit-to", "namespace": "shop", "id": "web", "region": null, "before": null }),
+                "the job `web@shop`",
+            ),
+        ] {
+            line["number"] = json!(1);
+            line["at"] = json!(journal::now());
+            let entry: RunEntry = serde_json::from_value(line).unwrap();
+            assert_eq!(entry.change.to_string(), expected);
+
+            let written: RunEntry = serde_json::from_value(json!(entry)).unwrap();
+            assert_eq!(written.change, entry.change);
+        }
     }
 }

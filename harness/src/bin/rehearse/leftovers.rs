@@ -8,7 +8,7 @@ use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::Target;
 use rehearse_scenario::fault::Fault;
 use rehearse_scenario::runner::{self, UndoScope};
-use rehearse_scenario::step::journal::{JournalChange, RunChange, left_by_dead_runs};
+use rehearse_scenario::step::journal::{RunChange, left_by_dead_runs};
 
 use crate::print::output;
 
@@ -28,7 +28,7 @@ pub fn warn(folder: &ClusterFolder) {
 
 fn warning(cluster: &str, left: &[RunChange]) -> String {
     let killed = left.iter().find_map(|change| match change {
-        RunChange::Other(JournalChange::Begin { scenario, .. }) => Some(scenario),
+        RunChange::Begin { scenario, .. } => Some(scenario),
         _ => None,
     });
     let things = list(left);
@@ -47,7 +47,7 @@ fn warning(cluster: &str, left: &[RunChange]) -> String {
 pub fn list(left: &[RunChange]) -> String {
     let things = left
         .iter()
-        .filter(|change| !matches!(change, RunChange::Other(JournalChange::Begin { .. })));
+        .filter(|change| !matches!(change, RunChange::Begin { .. }));
     rehearse_plan::lists::joined(things, ", ")
 }
 
@@ -87,10 +87,10 @@ mod tests {
             fault: Fault::Isolate,
             agent: AgentName::new(Role::Server, 1),
         };
-        let begin = RunChange::Other(JournalChange::Begin {
+        let begin = RunChange::Begin {
             owner: String::new(),
             scenario: "leader-isolated".to_owned(),
-        });
+        };
         assert_eq!(
             warning("usx", &[fault.clone(), begin.clone()]),
             "warning: a run of `leader-isolated` was killed and left this on cluster `usx`: `isolate` on `server-1`"

@@ -119,8 +119,8 @@ impl History {
         reader.read_files(|alloc| alloc.stop_ms.is_some()).await;
         let mut others = Vec::new();
         for job in context.run_jobs() {
-            let is_own = reader.own_jobs().any(|own| own.id == job.left.id);
-            if job.left.region.is_none() && !(is_own && job.namespace.is_none()) {
+            let is_own = reader.own_jobs().any(|own| own.id == job.id);
+            if job.region.is_none() && !(is_own && job.namespace.is_none()) {
                 let name = context.name_of(&job);
                 let reader = Reader {
                     agents: reader.agents.in_namespace(&name.namespace),
