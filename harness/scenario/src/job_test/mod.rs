@@ -18,7 +18,7 @@ mod tests;
 use serde_json::json;
 
 use self::replacement::SAMPLE_JOB;
-use crate::job::{ScenarioJob, ScenarioJobs};
+use crate::job::{JobKind, ScenarioJob, ScenarioJobs, as_word};
 use crate::scenario::Scenario;
 use crate::step::{Register, Step, all_steps};
 

@@ -68,7 +68,6 @@ pub(super) const FORM: StepSyntax = StepSyntax {
 /// When a check runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum CheckPhase {
     /// Before the fault.
     Before,

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, Shared, join_all};
+use rand::SeedableRng;
 use rand::rngs::StdRng;
 use rehearse_nomad::companion::Product;
 use rehearse_nomad::directory::AgentDirectory;

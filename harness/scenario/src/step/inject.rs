@@ -81,10 +81,8 @@ impl Action for Inject {
     }
 
     fn needs(&self) -> Vec<Capability> {
-        let mut needs = self.fault.needs().to_vec();
-        needs.extend(self.on.needs());
-        needs.extend(self.stop.needs());
-        needs
+        let needs = [self.fault.needs(), self.on.needs(), self.stop.needs()];
+        needs.into_iter().flatten().collect()
     }
 
     fn agents_mut(&mut self) -> Option<&mut AgentSelector> {

@@ -61,10 +61,8 @@ impl Action for Restart {
     }
 
     fn needs(&self) -> Vec<Capability> {
-        let mut needs = Fault::Restart.needs().to_vec();
-        needs.extend(self.on.needs());
-        needs.extend(self.stop.needs());
-        needs
+        let needs = [Fault::Restart.needs(), self.on.needs(), self.stop.needs()];
+        needs.into_iter().flatten().collect()
     }
 
     fn agents_mut(&mut self) -> Option<&mut AgentSelector> {

@@ -4,6 +4,7 @@ use std::fmt;
 use std::time::Duration;
 
 use futures::future::join_all;
+use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{AgentState, Capability};
 use rehearse_nomad::timeline::TimelineEventKind;

@@ -267,28 +267,12 @@ async fn a_busy_machine_changes_only_the_verdicts_that_it_can_explain() {
 async fn a_busy_machine_gets_more_patience_but_never_passes_a_limit_that_it_has_missed() {
     let time = Duration::from_secs(2);
     let cases = [
-        (
-            HostProblems::calm(),
-            StepLimit::Stated(time),
-            Verdict::Failed,
-        ),
-        (
-            HostProblems::calm(),
-            StepLimit::Patience(time),
-            Verdict::Failed,
-        ),
-        (
-            HostProblems::busy(),
-            StepLimit::Stated(time),
-            Verdict::Inconclusive,
-        ),
-        (
-            HostProblems::busy(),
-            StepLimit::Patience(time),
-            Verdict::Passed,
-        ),
+        (HostProblems::calm(), When::Within, Verdict::Failed),
+        (HostProblems::calm(), When::Eventually, Verdict::Failed),
+        (HostProblems::busy(), When::Within, Verdict::Inconclusive),
+        (HostProblems::busy(), When::Eventually, Verdict::Passed),
     ];
-    let runs = cases.map(|(load, limit, verdict)| async move {
+    let runs = cases.map(|(load, when, verdict)| async move {
         let target = fake(Defects::default()).await;
         let cluster = target.cluster.clone();
         let mut request = RunRequest::with_seed(1);
@@ -302,9 +286,13 @@ async fn a_busy_machine_gets_more_patience_but_never_passes_a_limit_that_it_has_
             }
             _ => {}
         }));
-        let all_vote = scenario(vec![wait_for(Condition::Voters { healthy: None }, limit)]);
+        let all_vote = scenario(vec![wait_for(
+            Condition::Voters { healthy: None },
+            when,
+            time,
+        )]);
         let report = run_under(load, &all_vote, &target, request).await;
-        assert_eq!(report.verdict, verdict, "{limit:?}: {report:?}");
+        assert_eq!(report.verdict, verdict, "{when:?}: {report:?}");
     });
     futures::future::join_all(runs).await;
 }

@@ -63,7 +63,7 @@ fn wait_for_answer(path: &str) -> Step {
         contains: None,
         check: Default::default(),
         within: Some(Duration::from_millis(PATIENCE)),
-        save: BTreeMap::new(),
+        save: Default::default(),
     })
 }
 
