@@ -43,7 +43,7 @@ impl Excerpts {
         if self.tried >= MOST || !file.is_file() {
             return None;
         }
-        self.of_text(&std::fs::read_to_string(file).ok()?, line, column)
+        self.of_text(&rehearse_hcl::encoding::read_text(file).ok()?, line, column)
     }
 }
 

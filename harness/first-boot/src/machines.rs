@@ -104,8 +104,10 @@ pub(crate) fn made_up(cluster: &AwsCluster) -> Vec<Cause> {
 pub(crate) fn made_up_note(made_up: &[Cause]) -> Option<String> {
     let (mut values, mut files) = (Vec::new(), Vec::new());
     for cause in made_up {
-        if cause.what.contains(char::is_whitespace) {
-            files.push(cause.missing_file().unwrap_or(&cause.what));
+        if let Some(file) = cause.missing_file() {
+            files.push(format!("`{}`", file.display()));
+        } else if cause.what.contains(char::is_whitespace) {
+            files.push(cause.what.clone());
         } else {
             values.push(format!("`{}`", cause.what));
         }

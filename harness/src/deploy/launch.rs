@@ -177,7 +177,8 @@ impl JobInputs {
         path: &std::path::Path,
     ) -> Result<Option<String>, Failure> {
         let file = path.display().to_string();
-        let rules = rehearse_hcl::source::read_text(path)
+        let rules = std::fs::read(path)
+            .and_then(|bytes| Ok(rehearse_hcl::encoding::decode_with_mark(&bytes)?.to_owned()))
             .map_err(|error| Failure::input(format!("cannot read the policy `{file}`: {error}")))?;
         let without_mark = rehearse_hcl::without_mark(&rules);
         let mut warning = None;

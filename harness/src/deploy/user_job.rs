@@ -171,8 +171,8 @@ impl UserJob {
         };
         // The check looks beside the job by itself, and says so. A rendered job has its files in a copy.
         let mut values = self.file.given.clone();
-        if values.folders()[0] == Path::new(".") {
-            values = values.with_folders(&[".".into()]);
+        if values.folders[0] == Path::new(".") {
+            values.folders.truncate(1);
         }
         job_check::check_with(self.name(), text, &options, &values).findings
     }
@@ -323,5 +323,6 @@ pub fn read_values(
         arguments,
         files,
         environment: crate::host::variables_with("NOMAD_VAR_"),
+        ..Values::default()
     })
 }

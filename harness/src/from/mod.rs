@@ -7,7 +7,7 @@ pub mod values;
 use std::path::PathBuf;
 
 use rehearse_cluster::engine::gateway::AllowedHost;
-use rehearse_hcl::source::read_text;
+use rehearse_hcl::encoding::read_text;
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_terraform::VariableOption;
 

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use rehearse_hcl::encoding::read_text;
 use rehearse_hcl::source::Site;
 use rehearse_hcl::value::Value;
 use rehearse_nomad::causes::with_causes;
@@ -112,7 +113,7 @@ impl TerraformValues {
     /// Adds the files of `--download`.
     pub fn add_downloads(&self, cluster: &mut AwsCluster) -> Result<(), Failure> {
         for (address, file) in self.downloads.clone() {
-            let text = std::fs::read_to_string(&file);
+            let text = read_text(Path::new(&file));
             let text =
                 text.map_err(|error| Failure::input(format!("cannot read `{file}`: {error}")))?;
             cluster.available_downloads.push((address, text));

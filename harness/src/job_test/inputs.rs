@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use regex::regex;
 use rehearse_jobspec::jobspec::ValuesFile;
 use rehearse_nomad::listing::{self, ListingDepth};
-use rehearse_plan::job_check::read_in_any_encoding;
+use rehearse_plan::job_check::searchable_text;
 
+use super::code::Code;
 use super::tree_copy::resolved;
 use crate::deploy::UserJob;
 
@@ -24,57 +24,42 @@ pub(super) struct ChangedFile {
     pub(super) old: Option<PathBuf>,
 }
 
-/// The text of a job, or of all Terraform files of a directory.
-struct Code {
-    /// It is absolute.
-    directory: PathBuf,
-    without_comments: String,
-}
-
-impl Code {
-    fn new(directory: &Path, text: &str) -> Self {
-        let comment = regex!(r"(?m)(^|\s)(#|//).*");
-        Self {
-            directory: resolved(&Path::new(".").join(directory)),
-            without_comments: comment.replace_all(text, "").into_owned(),
-        }
+impl ChangedFile {
+    fn is_in(&self, directory: &Path) -> bool {
+        self.absolute.parent() == Some(&absolute(directory))
     }
 
-    /// For a file among the jobs, its name is enough. Any other needs its path, because many have the same name.
-    fn names(&self, file: &ChangedFile) -> bool {
-        let is_near = file.top.is_some() || file.absolute.parent() == Some(&self.directory);
-        let mut outer = self.directory.ancestors();
-        let path = outer.find_map(|outer| file.absolute.strip_prefix(outer).ok());
-        let (Some(path), Some(name)) = (path, file.absolute.file_name()) else {
-            return false;
-        };
+    /// Returns whether code in a directory names it.
+    fn is_named_by(&self, code: &Code, directory: &Path) -> bool {
+        self.path_from(directory)
+            .is_some_and(|path| code.has_path(&path.to_string_lossy()))
+    }
 
-        if is_near {
-            self.has_path(&name.to_string_lossy())
-        } else if path == name {
-            self.has_path(&format!("../{}", path.display()))
+    /// Returns the end of the path that code in a directory would have for it. For a file among the jobs, its name is
+    /// enough. Any other needs more, because many have the same name.
+    fn path_from(&self, directory: &Path) -> Option<PathBuf> {
+        let name = self.absolute.file_name()?;
+        if self.top.is_some() || self.is_in(directory) {
+            return Some(name.into());
+        }
+        let path = absolute(directory)
+            .ancestors()
+            .find_map(|outer| self.absolute.strip_prefix(outer).ok())?;
+        if path == name {
+            Some(Path::new("..").join(name))
         } else {
-            self.has_path(&path.to_string_lossy())
+            Some(path.to_owned())
         }
     }
 
-    fn has_path(&self, path: &str) -> bool {
-        let text = &self.without_comments;
-        let is_in_name = |letter: char| letter.is_alphanumeric() || "_-.".contains(letter);
-        text.match_indices(path).any(|(at, _)| {
-            let (before, after) = (&text[..at], &text[at + path.len()..]);
-            // A plain word is more often a label, as in `job "web"`.
-            let is_path =
-                path.contains(['.', '/']) || before.ends_with('/') || before.ends_with("(\"");
-            is_path
-                && !before.ends_with(is_in_name)
-                && !after.starts_with(is_in_name)
-                && !after.starts_with('/')
-        })
-    }
-
-    fn has_job_resource(&self) -> bool {
-        regex!(r#"(?m)^\s*resource\s+"?nomad_job\b"#).is_match(&self.without_comments)
+    /// Returns the names that it sets, if it is a variable file. If the change has broken it, its old version counts.
+    fn variables(&self) -> Option<Vec<String>> {
+        let name = self.name.to_string_lossy();
+        let values = match ValuesFile::read(&name, &self.text) {
+            Ok(values) => values,
+            Err(_) => ValuesFile::read(&name, &searchable_text(self.old.as_deref()?)?).ok()?,
+        };
+        Some(values.to_json().as_object()?.keys().cloned().collect())
     }
 }
 
@@ -92,42 +77,13 @@ impl<'j> InputUsers<'j> {
         patterns: &[String],
         known: &BTreeSet<PathBuf>,
     ) -> Self {
-        let mut users = Self {
-            jobs: Vec::new(),
-            terraform: BTreeMap::new(),
-        };
-        let mut files = BTreeSet::new();
-        for pattern in patterns {
-            files.extend(listing::files(Path::new(pattern), ListingDepth::All).unwrap_or_default());
+        let mut terraform = unread_terraform(jobs, patterns, known);
+        terraform
+            .retain(|_, code| code.has_job_resource || jobs.iter().any(|job| names_job(code, job)));
+        Self {
+            jobs: jobs.iter().map(|job| (*job, code_of(job))).collect(),
+            terraform,
         }
-        for job in jobs {
-            let directory = Path::new(job.name()).with_file_name("");
-            files.extend(listing::files(&directory, ListingDepth::Top).unwrap_or_default());
-            users
-                .jobs
-                .push((job, Code::new(&directory, &job.source.text)));
-        }
-
-        let mut texts: BTreeMap<PathBuf, String> = BTreeMap::new();
-        for path in files {
-            if path.extension().is_some_and(|ending| ending == "tf")
-                && !known.contains(&resolved(&path))
-                && let Some(directory) = path.parent()
-                && let Ok(text) = read_in_any_encoding(&path)
-            {
-                *texts.entry(directory.to_owned()).or_default() += &(text + "\n");
-            }
-        }
-        let job_files = jobs
-            .iter()
-            .filter_map(|job| Path::new(job.name()).file_name()?.to_str());
-        for (directory, text) in texts {
-            let code = Code::new(&directory, &text);
-            if code.has_job_resource() || job_files.clone().any(|name| code.has_path(name)) {
-                users.terraform.insert(directory, code);
-            }
-        }
-        users
     }
 
     /// If a file is an input, returns why, and how to test it.
@@ -140,12 +96,12 @@ impl<'j> InputUsers<'j> {
     fn used_by_terraform(&self, file: &ChangedFile) -> Option<String> {
         let ending = file.name.extension().unwrap_or_default();
         let is_terraform = ending == "tf" || ending == "tfvars";
-        let (directory, code) = self.terraform.iter().find(|(_, code)| {
-            (is_terraform && file.absolute.parent() == Some(&code.directory)) || code.names(file)
+        let (directory, code) = self.terraform.iter().find(|(directory, code)| {
+            (is_terraform && file.is_in(directory)) || file.is_named_by(code, directory)
         })?;
 
         let directory = directory.display();
-        Some(if code.has_job_resource() {
+        Some(if code.has_job_resource {
             format!("Terraform makes jobs of it. To test it, name `{directory}`")
         } else {
             format!(
@@ -155,7 +111,10 @@ impl<'j> InputUsers<'j> {
     }
 
     fn named_by_job(&self, file: &ChangedFile) -> Option<String> {
-        let (job, _) = self.jobs.iter().find(|(_, code)| code.names(file))?;
+        let (job, _) = self
+            .jobs
+            .iter()
+            .find(|(job, code)| file.is_named_by(code, &directory_of(job)))?;
         Some(format!(
             "the job `{}` names it, but does not get it here. If clients have it, add `--client-files`",
             job.profile().id
@@ -163,37 +122,79 @@ impl<'j> InputUsers<'j> {
     }
 
     fn sets_variable(&self, file: &ChangedFile) -> Option<String> {
-        let owner = |name: &String| {
-            let mut jobs = self.jobs.iter();
-            jobs.find(|(job, _)| job.file.declared.contains(name))
-        };
         let mut declared = self.jobs.iter().flat_map(|(job, _)| &job.file.declared);
         if !declared.any(|name| file.text.contains(name)) || file.name.ends_with("rehearse.hcl") {
             return None;
         }
 
-        // If the change has broken it, its old version shows what it is.
-        let names = names_set_by(&file.name, &file.text).or_else(|| {
-            let old = read_in_any_encoding(file.old.as_deref()?).ok()?;
-            names_set_by(&file.name, &old)
-        })?;
+        let names = file.variables()?;
         // A `package.json`, or a file of other Terraform, may share a name such as `version` by chance.
         let may_be_chance = file.top.is_none() || rehearse_hcl::text::is_json(&file.text);
-        if may_be_chance && names.iter().any(|name| owner(name).is_none()) {
+        if may_be_chance && names.iter().any(|name| self.job_with(name).is_none()) {
             return None;
         }
 
-        let (name, (job, _)) = names.iter().find_map(|name| Some((name, owner(name)?)))?;
+        let (name, job) = names
+            .iter()
+            .find_map(|name| Some((name, self.job_with(name)?)))?;
         Some(format!(
             "it sets `{name}`, a variable of the job `{}`. To test it, add `--job-var-file {}`",
             job.profile().id,
             rehearse_nomad::escape::shell(&file.name.to_string_lossy())
         ))
     }
+
+    fn job_with(&self, variable: &str) -> Option<&UserJob> {
+        let mut jobs = self.jobs.iter().map(|(job, _)| *job);
+        jobs.find(|job| job.file.declared.contains(variable))
+    }
 }
 
-/// Returns the names of the variables in a variable file; `None` if it is not one.
-fn names_set_by(file: &Path, text: &str) -> Option<Vec<String>> {
-    let values = ValuesFile::read(&file.to_string_lossy(), text).ok()?;
-    Some(values.to_json().as_object()?.keys().cloned().collect())
+/// Returns the code of the Terraform files that are below the patterns or beside a job, by their directories.
+fn unread_terraform(
+    jobs: &[&UserJob],
+    patterns: &[String],
+    known: &BTreeSet<PathBuf>,
+) -> BTreeMap<PathBuf, Code> {
+    let mut files = BTreeSet::new();
+    for pattern in patterns {
+        files.extend(listing::files(Path::new(pattern), ListingDepth::All).unwrap_or_default());
+    }
+    for job in jobs {
+        files.extend(listing::files(&directory_of(job), ListingDepth::Top).unwrap_or_default());
+    }
+
+    let mut terraform: BTreeMap<PathBuf, Code> = BTreeMap::new();
+    for path in files {
+        if path.extension().is_some_and(|ending| ending == "tf")
+            && !known.contains(&resolved(&path))
+            && let Some(directory) = path.parent()
+            && let Some(text) = searchable_text(&path)
+        {
+            terraform
+                .entry(directory.to_owned())
+                .or_default()
+                .add(&text);
+        }
+    }
+    terraform
+}
+
+fn names_job(code: &Code, job: &UserJob) -> bool {
+    let name = Path::new(job.name()).file_name();
+    name.is_some_and(|name| code.has_path(&name.to_string_lossy()))
+}
+
+fn code_of(job: &UserJob) -> Code {
+    let mut code = Code::default();
+    code.add(&job.source.text);
+    code
+}
+
+fn directory_of(job: &UserJob) -> PathBuf {
+    Path::new(job.name()).with_file_name("")
+}
+
+fn absolute(directory: &Path) -> PathBuf {
+    resolved(&Path::new(".").join(directory))
 }

@@ -11,6 +11,7 @@
 //! - `supporting_jobs.rs` starts what the jobs need, such as a database.
 
 pub(crate) mod before;
+mod code;
 mod inputs;
 mod jobs_under_test;
 pub(crate) mod kept_jobs;

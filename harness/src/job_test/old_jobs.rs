@@ -1,10 +1,11 @@
 //! Reads the user's jobs as they were at a commit, with the files and the values that they had then.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use rehearse_jobspec::jobspec::{self, Values};
-use rehearse_plan::job_check::{JobSourceText, is_job_file};
+use rehearse_nomad::listing::{self, ListingDepth};
+use rehearse_plan::job_check::{JobFileError, JobSourceText, SourceError, is_job_file};
 use rehearse_scenario::job::adapt::{JobProfile, JobSettings};
 
 use super::old_tree::OldTree;
@@ -90,9 +91,7 @@ impl OldTree {
         let mut sources = rendering.map_or(Vec::new(), |made| made.printed_jobs(&paths));
         if sources.is_empty() {
             for path in paths {
-                // If there were no jobs to read, all are new.
-                let read = JobSourceText::read_all(&path, values, &given.terraform_environment);
-                sources.extend(read.unwrap_or_default());
+                sources.extend(readable_jobs(&path, values, &given.terraform_environment));
             }
         }
 
@@ -131,7 +130,10 @@ impl OldTree {
     fn read(&self, source: JobSourceText, values: &Values, today: &[PathBuf]) -> OldJob {
         let (file, root) = (PathBuf::from(&source.name), self.copy.root());
         let name = file.strip_prefix(&root).unwrap_or(&file);
-        let values = values.clone().with_folders(&self.copy.folders_for(&file));
+        let values = Values {
+            folders: self.copy.folders_for(&file),
+            ..values.clone()
+        };
         let written = UserJob::of(source, &values, VariableRecipients::SeveralJobs);
         let lacks_file = written.file.read_files().any(|path| {
             path.exists() && self.has_changed(path) && !resolved(path).starts_with(resolved(&root))
@@ -160,5 +162,25 @@ impl OldTree {
             path: self.copy.today(&file),
             name_today,
         }
+    }
+}
+
+/// Returns the jobs at a path. One that cannot be read counts as new, because the change may be what mends it.
+fn readable_jobs(
+    path: &Path,
+    values: &Values,
+    environment: &BTreeMap<String, String>,
+) -> Vec<JobSourceText> {
+    match JobSourceText::read_all(path, values, environment) {
+        Ok(jobs) => jobs,
+        Err(SourceError::Rendered(JobFileError::File(_))) => {
+            listing::files(path, ListingDepth::All)
+                .unwrap_or_default()
+                .iter()
+                .filter(|file| is_job_file(file) == Ok(true))
+                .flat_map(|file| readable_jobs(file, values, environment))
+                .collect()
+        }
+        Err(_) => Vec::new(),
     }
 }

@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
+use rehearse_hcl::encoding::read_text;
 use rehearse_nomad::escape;
 use rehearse_nomad::setting::checksum;
-use rehearse_plan::job_check::{JobSourceText, is_job_file, read_in_any_encoding};
+use rehearse_plan::job_check::{self, JobSourceText, is_job_file};
 use rehearse_scenario::job::adapt::{JobDiff, JobProfile, JobSettingPath, JobSettings, Substitute};
 use rehearse_scenario::job::{JobTestMode, ScenarioJobs};
 
@@ -86,7 +87,7 @@ fn add_changed_artifacts(
 ) {
     for (source, file) in &job.tracked_artifacts {
         if tree.has_changed(file) {
-            let digest = checksum(&read_in_any_encoding(file).unwrap_or_default());
+            let digest = checksum(job_check::read_bytes(file).unwrap_or_default());
             diff.add_readers_of(source, &format!("{digest:?}"), settings);
         }
     }
@@ -169,7 +170,7 @@ impl JobsUnderTest {
             if let Some(job) = jobs.find(|job| Path::new(job.name()) == name) {
                 job.former_id = former_id;
             } else if !is_printed && is_job_file(name) != Ok(true) {
-                let text = read_in_any_encoding(name).map_err(Failure::input)?;
+                let text = job_check::read(name).map_err(Failure::input)?;
                 let source = JobSourceText::of_file(&name.display().to_string(), text);
                 let job = UserJob::of(
                     source,
@@ -245,7 +246,7 @@ impl JobsUnderTest {
         for (target, local) in &self.files.given.production.files {
             let (local, mut digests) = (resolved(local), Vec::new());
             for path in tree.changed.iter().filter(|path| path.starts_with(&local)) {
-                digests.push(checksum(&read_in_any_encoding(path).unwrap_or_default()));
+                digests.push(checksum(job_check::read_bytes(path).unwrap_or_default()));
             }
             if !digests.is_empty() {
                 changed.push((target.as_str(), format!("{digests:?}")));
@@ -425,9 +426,11 @@ impl JobsUnderTest {
         let production = &mut files.given.production;
         production.policies.retain_mut(|[job, file, rules]| {
             let old = since.tree.old_input(Path::new(file));
-            let old = old.and_then(|path| read_in_any_encoding(&path).ok());
-            *rules = rehearse_hcl::without_mark(old.as_deref().unwrap_or_default()).to_owned();
-            old.is_some() && since.old_profiles.iter().any(|old| old.id == *job)
+            let Some(old) = old.and_then(|path| read_text(&path).ok()) else {
+                return false;
+            };
+            *rules = old;
+            since.old_profiles.iter().any(|old| old.id == *job)
         });
         let inputs = std::mem::take(&mut production.files).into_iter();
         production.files = inputs

@@ -173,9 +173,9 @@ impl TreeCopy {
     }
 
     /// Returns the folders in which `file()` of a job in this copy looks. What Git ignores exists only in today's.
-    pub(crate) fn folders_for(&self, job: &Path) -> [PathBuf; 3] {
+    pub(crate) fn folders_for(&self, job: &Path) -> Vec<PathBuf> {
         let today = self.today(job).unwrap_or_else(|| self.original.join(job));
-        [
+        vec![
             self.find(Path::new(".")).unwrap_or(self.root()),
             ".".into(),
             today.with_file_name(""),

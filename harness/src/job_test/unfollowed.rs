@@ -8,7 +8,7 @@ use regex::regex;
 use rehearse_jobspec::jobspec::Values;
 use rehearse_nomad::finding::RunFindingKind;
 use rehearse_nomad::listing::{self, ListingDepth};
-use rehearse_plan::job_check::{is_job_file, read_in_any_encoding};
+use rehearse_plan::job_check::{is_job_file, searchable_text};
 use rehearse_scenario::job::adapt::{JobSettingPath, UntestedChange};
 use serde_json::Value;
 
@@ -190,12 +190,11 @@ fn changed_files(
             Some((top, rest)) => top.join(rest),
             None => path.strip_prefix(&current).unwrap_or(path).to_owned(),
         };
-        let text = path.is_file().then(|| read_in_any_encoding(path).ok());
         files.push(ChangedFile {
             name,
             absolute: path.clone(),
             top: below.map(|(top, _)| top.clone()),
-            text: text.flatten().unwrap_or_default(),
+            text: searchable_text(path).unwrap_or_default(),
             old: tree.find(path),
         });
     }

@@ -120,7 +120,7 @@ impl TerraformConfiguration {
         let mut refused: Vec<&UnevaluatedPart> = Vec::new();
         for part in &self.unevaluated {
             let cause = &part.cause;
-            let is_refused = cause.why == Why::Error
+            let is_refused = cause.why.is_error()
                 && (self.outdated.is_empty()
                     || self
                         .missing_names

@@ -8,10 +8,10 @@ use std::rc::Rc;
 use hcl_edit::expr::{Expression, ForExpr, Traversal, TraversalOperator};
 use hcl_edit::structure::Block;
 use hcl_edit::visit::{Visit, visit_block, visit_for_expr, visit_traversal};
-use rehearse_hcl::detail;
-use rehearse_hcl::eval::{EvalError, unsupported_error};
+use rehearse_hcl::eval::EvalError;
 use rehearse_hcl::source::Site;
 use rehearse_hcl::value::Value;
+use rehearse_hcl::value::Why;
 
 use super::definition::{DeclaredItem, ModuleDefinition, ResourceId};
 use super::resource::provisions_others;
@@ -66,7 +66,11 @@ impl<K: Eq + Hash, T: Clone> EvaluationCache<K, T> {
     pub(super) fn get(&self, key: &K, name: &str, site: &Site) -> Result<T, EvalError> {
         match self.0.borrow().get(key) {
             Some(Slot::Done(result)) => result.clone(),
-            _ => Err(unsupported_error(site.clone(), detail::cycle(name))),
+            _ => Err(EvalError {
+                site: site.clone(),
+                message: format!("`{name}` depends on itself"),
+                why: Why::Cycle,
+            }),
         }
     }
 }

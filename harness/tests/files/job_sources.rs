@@ -12,7 +12,8 @@ crate::tests! {
     a_template_is_recognised: [],
     a_job_whose_task_fails_is_refused_without_a_cluster: [],
     a_broken_job_in_a_folder_is_refused: [],
-    a_job_in_utf_16_does_not_stop_the_others_of_its_folder: [],
+    a_job_in_utf_16_is_found_in_its_folder_and_rejected: [],
+    a_job_in_latin_1_is_rejected_with_its_line: [],
     other_files_in_a_folder_are_named_and_do_not_fail_it: [],
     a_job_that_terraform_does_not_use_is_named: [],
     a_folder_of_scenarios_is_read_like_one_of_jobs: [],
@@ -161,7 +162,7 @@ fn a_broken_job_in_a_folder_is_refused() {
     }
 }
 
-fn a_job_in_utf_16_does_not_stop_the_others_of_its_folder() {
+fn a_job_in_utf_16_is_found_in_its_folder_and_rejected() {
     let good = JOB.replace("COUNT", "");
     let little: String = good.chars().flat_map(|c| [c, '\0']).collect();
     let big: String = good.chars().flat_map(|c| ['\0', c]).collect();
@@ -169,8 +170,27 @@ fn a_job_in_utf_16_does_not_stop_the_others_of_its_folder() {
         let line = format!("printf '{mark}' | cat - wide > jobs/api.hcl; rehearse job check jobs");
         let (code, text) = shell(&[("jobs/web.nomad", &good), ("wide", wide)], &line);
         assert_eq!(code, Some(2), "{text}");
-        assert!(text.contains("jobs/api.hcl:1:1: it is UTF-16"), "{text}");
-        assert!(text.contains("jobs/web.nomad"), "{text}");
+        assert!(
+            text.contains("`jobs/api.hcl`: line 1 is not UTF-8"),
+            "{text}"
+        );
+    }
+}
+
+fn a_job_in_latin_1_is_rejected_with_its_line() {
+    let job = JOB.replace("COUNT", "meta { city = \"K@ln\" }");
+    for command in [
+        "job check jobs/web.nomad",
+        "job check jobs",
+        "job test --engine simulator jobs/web.nomad",
+        "job test --engine simulator jobs",
+    ] {
+        let line =
+            format!(r"mkdir jobs; LC_ALL=C tr @ '\366' <job >jobs/web.nomad; rehearse {command}");
+        let (code, text) = shell(&[("job", &job)], &line);
+        assert_eq!(code, Some(2), "{command}: {text}");
+        let wanted = "`jobs/web.nomad`: line 3 is not UTF-8: save the file as UTF-8";
+        assert!(text.contains(wanted), "{command}: {text}");
     }
 }
 

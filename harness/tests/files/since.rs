@@ -13,6 +13,7 @@ crate::tests! {
     a_file_that_is_no_job_any_more_is_rejected: [],
     a_skipped_job_is_checked_but_does_not_count: [],
     a_job_in_json_is_rejected_as_by_the_check: [],
+    a_job_in_another_encoding_hides_no_change: [],
 }
 
 /// `job ID ARGUMENT [PARTS [VARIABLES]]` prints a job. Docker's socket is missing, so a run ends with 10.
@@ -269,4 +270,14 @@ fn a_job_in_json_is_rejected_as_by_the_check() {
     );
     let (code, text) = since(&before, &format!("echo ' {job}' >jobs/web.json"), "jobs");
     assert_eq!(code, Some(0), "{text}");
+}
+
+fn a_job_in_another_encoding_hides_no_change() {
+    let latin_1 = r"printf '# K\366ln\n' >>jobs/web.nomad.hcl";
+    let (code, text) = since(WEB, latin_1, "jobs");
+    assert!(code == Some(2) && text.contains("is not UTF-8"), "{text}");
+
+    let before = format!("{WEB}; {latin_1}");
+    let (_, text) = since(&before, &format!("{WEB}; rm jobs/other.nomad.hcl"), "jobs");
+    assert!(text.contains("deleted: other\n"), "{text}");
 }

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use nomad_harness::{matrix, settings};
+use rehearse_hcl::duration;
 use rehearse_plan::aws::{AwsCluster, MergedAgentConfig};
 use rehearse_plan::job_check::{self, CheckOptions};
 use rehearse_plan::lint;
@@ -159,7 +160,7 @@ fn command() -> clap::Command {
             .value_parser(value_parser!(u16)),
         Arg::new("keep").long("keep").action(ArgAction::SetTrue),
         Arg::new("set").long("set").action(ArgAction::Append),
-        timeout.value_parser(scenario::duration_or_seconds),
+        timeout.value_parser(duration::parse_or_seconds),
     ];
     let cluster = Arg::new("cluster").long("cluster").conflicts_with("file");
     let run = Command::new("run")

@@ -370,7 +370,7 @@ async fn files_in_another_encoding_are_refused_with_the_reason() {
         .flat_map(u16::to_le_bytes)
         .collect();
     for (bytes, why) in [
-        (&utf_16[..], "it is UTF-16"),
+        (&utf_16[..], "line 1 is not UTF-8"),
         (b"\n# \xe4\n", "line 2 is not UTF-8"),
     ] {
         for (file, command) in [
@@ -385,7 +385,7 @@ async fn files_in_another_encoding_are_refused_with_the_reason() {
             let (code, _, err) = sandbox.run(&command.split(' ').collect::<Vec<_>>()).await;
             assert_eq!(code, 2, "{err}");
             assert!(
-                err.contains(&format!("{why}: save it as UTF-8")),
+                err.contains(&format!("{why}: save the file as UTF-8")),
                 "{file}: {err}"
             );
         }

@@ -1,58 +1,106 @@
-//! Durations in Go's format (`1h30m`, `250ms`), as in job files and Nomad's messages.
+//! Durations in Go's format (`1h30m`, `250ms`), as in job files, scenarios, options and Nomad's messages.
+
+use std::time::Duration;
 
 /// Nanoseconds, which Nomad's JSON uses for durations and most timestamps.
 pub type Nanos = i64;
 
-const UNITS: &[(&str, f64)] = &[
-    ("ns", 1.0),
-    ("us", 1e3),
-    ("µs", 1e3),
-    ("\u{3bc}s", 1e3), // the Greek letter, which looks like the sign above
-    ("ms", 1e6),
-    ("s", 1e9),
-    ("m", 60e9),
-    ("h", 3600e9),
-];
-
-/// Parses a Go duration.
+/// Parses what Go's `time.ParseDuration` accepts.
 ///
 /// # Errors
-/// What was expected, with the text.
+/// A description of the problem, with a suggestion if possible.
 pub fn parse(text: &str) -> Result<Nanos, String> {
-    let wrong = || format!("`{text}` is not a duration, expected one like `30s`, `5m` or `1h30m`");
-    let (negative, mut rest) = match text.strip_prefix('-') {
-        Some(rest) => (true, rest),
-        None => (false, text.strip_prefix('+').unwrap_or(text)),
+    let (sign, mut rest) = match text.strip_prefix('-') {
+        Some(rest) => (-1, rest),
+        None => (1, text.strip_prefix('+').unwrap_or(text)),
     };
     if rest == "0" {
         return Ok(0);
     }
-    if rest.is_empty() {
-        return Err(wrong());
+    let is_in_number = |letter: char| letter.is_ascii_digit() || letter == '.';
+    let mut total: i128 = 0;
+    loop {
+        let (number, after) = split_before(rest, |letter| !is_in_number(letter));
+        let (unit, after) = split_before(after, is_in_number);
+        if number.parse::<f64>().is_err() {
+            return Err(not_a_duration(text));
+        }
+        let size = size_of_unit(unit).ok_or_else(|| wrong_unit(text, unit))?;
+        total = total.saturating_add(times(number, size));
+        rest = after;
+        if rest.is_empty() {
+            return Nanos::try_from(sign * total).map_err(|_| format!("`{text}` is too long"));
+        }
     }
-    let mut total = 0.0;
-    while !rest.is_empty() {
-        let digits = rest
-            .find(|c: char| !c.is_ascii_digit() && c != '.')
-            .ok_or_else(wrong)?;
-        let number: f64 = rest[..digits].parse().map_err(|_| wrong())?;
-        rest = &rest[digits..];
-        let end = rest
-            .find(|c: char| c.is_ascii_digit() || c == '.')
-            .unwrap_or(rest.len());
-        let (_, scale) = UNITS
-            .iter()
-            .find(|(unit, _)| *unit == &rest[..end])
-            .ok_or_else(wrong)?;
-        total += number * scale;
-        rest = &rest[end..];
+}
+
+/// Parses a duration that cannot be negative.
+///
+/// # Errors
+/// Like [`parse`].
+pub fn parse_unsigned(text: &str) -> Result<Duration, String> {
+    let nanos = u64::try_from(parse(text)?);
+    nanos
+        .map(Duration::from_nanos)
+        .map_err(|_| format!("`{text}` is negative, expected a duration like `30s`"))
+}
+
+/// Parses a duration on a command line, where a whole number without a unit means seconds.
+///
+/// # Errors
+/// Like [`parse`].
+pub fn parse_or_seconds(text: &str) -> Result<Duration, String> {
+    match text.parse::<u64>() {
+        Ok(seconds) => parse_unsigned(&format!("{seconds}s")),
+        Err(_) => parse_unsigned(text),
     }
-    #[allow(
-        clippy::cast_possible_truncation,
-        reason = "far from the limits, and saturating"
-    )]
-    let nanos = total.round() as Nanos;
-    Ok(if negative { -nanos } else { nanos })
+}
+
+fn split_before(text: &str, is_end: impl Fn(char) -> bool) -> (&str, &str) {
+    text.split_at(text.find(is_end).unwrap_or(text.len()))
+}
+
+/// Returns the nanoseconds of a unit.
+fn size_of_unit(unit: &str) -> Option<i128> {
+    Some(match unit {
+        "ns" => 1,
+        // The sign for micro, and the Greek letter that looks the same.
+        "us" | "\u{b5}s" | "\u{3bc}s" => 1_000,
+        "ms" => 1_000_000,
+        "s" => 1_000_000_000,
+        "m" => 60_000_000_000,
+        "h" => 3_600_000_000_000,
+        _ => return None,
+    })
+}
+
+/// Multiplies a decimal number, and rounds down. Floating point would lose nanoseconds after 104 days.
+fn times(number: &str, size: i128) -> i128 {
+    let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
+    let value = |digit: u8| i128::from(digit - b'0') * size;
+    let whole = whole.bytes().fold(0_i128, |sum, digit| {
+        sum.saturating_mul(10).saturating_add(value(digit))
+    });
+    let fraction = fraction
+        .bytes()
+        .rfold(0, |sum, digit| (sum + value(digit)) / 10);
+    whole.saturating_add(fraction)
+}
+
+fn not_a_duration(text: &str) -> String {
+    format!("`{text}` is not a duration, expected one like `30s`, `5m` or `1h30m`")
+}
+
+fn wrong_unit(text: &str, unit: &str) -> String {
+    let meant = match unit {
+        "" => return format!("`{text}` has no unit (did you mean `{text}s`?)"),
+        "msec" | "millis" | "milliseconds" | "MS" => "ms",
+        "sec" | "secs" | "second" | "seconds" | "S" => "s",
+        "min" | "mins" | "minute" | "minutes" | "M" => "m",
+        "hour" | "hours" | "H" => "h",
+        _ => return not_a_duration(text),
+    };
+    format!("`{unit}` is not a unit of time (did you mean `{meant}`?)")
 }
 
 /// Formats a duration like Go: `1m30s`, `2.5s`, `150ms`.
@@ -100,12 +148,36 @@ mod tests {
             ("250ms", 250_000_000),
             ("0", 0),
             ("-1m", -60_000_000_000),
+            ("+.5s", 500_000_000),
+            ("5.s", 5_000_000_000),
+            ("1µs1.9ns", 1_001),
+            ("2562047h47m16.854775807s", Nanos::MAX),
+            ("-9223372036854775808ns", Nanos::MIN),
         ] {
             assert_eq!(parse(text), Ok(nanos), "{text}");
         }
-        for text in ["", "5", "s", "5 s", "1x", "1h2"] {
+        for text in ["", "-", "s", ".s", "1.2.3s", " 5s", "5 s", "1d", "1h2"] {
             assert!(parse(text).is_err(), "{text}");
         }
+    }
+
+    #[test]
+    fn a_mistake_is_explained() {
+        for (text, why) in [
+            ("15", "`15` has no unit (did you mean `15s`?)"),
+            ("15sec", "`sec` is not a unit of time (did you mean `s`?)"),
+            ("2562048h", "`2562048h` is too long"),
+            ("-5s", "`-5s` is negative, expected a duration like `30s`"),
+        ] {
+            assert_eq!(parse_unsigned(text).unwrap_err(), why);
+        }
+    }
+
+    #[test]
+    fn a_number_without_a_unit_means_seconds_on_the_command_line() {
+        assert_eq!(parse_or_seconds("90"), Ok(Duration::from_secs(90)));
+        assert_eq!(parse_or_seconds("2m"), Ok(Duration::from_secs(120)));
+        assert!(parse_or_seconds(&u64::MAX.to_string()).is_err());
     }
 
     #[test]

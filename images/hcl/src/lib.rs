@@ -6,9 +6,9 @@
 
 #![doc(hidden)]
 
-pub mod detail;
 pub mod duplicates;
 pub mod duration;
+pub mod encoding;
 pub mod eval;
 pub mod functions;
 pub mod language;

@@ -12,7 +12,7 @@ use regex::Regex;
 use serde::{Deserialize, Serialize};
 
 use super::provenance::LineSites;
-use super::{duplicates, text};
+use super::{duplicates, encoding, text};
 
 /// A position in a file, or an option of the command line, which has no lines.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -77,34 +77,6 @@ pub struct SyntaxError {
     pub message: String,
 }
 
-/// Reads a file that must be UTF-8. The error says where it is not, and what to do.
-///
-/// # Errors
-/// If it cannot be read, or has another encoding.
-pub fn read_text(path: &Path) -> std::io::Result<String> {
-    decode(std::fs::read(path)?)
-}
-
-fn decode(bytes: Vec<u8>) -> std::io::Result<String> {
-    let wrong = |why: String| {
-        std::io::Error::new(
-            std::io::ErrorKind::InvalidData,
-            format!("{why}: save it as UTF-8"),
-        )
-    };
-    // `>` writes this in Windows PowerShell. The first character is ASCII, so one of its bytes is zero.
-    if let [0xff, 0xfe, ..] | [0xfe, 0xff, ..] | [0, 1..=255, ..] | [1..=255, 0, ..] = bytes[..] {
-        return Err(wrong("it is UTF-16".to_owned()));
-    }
-    String::from_utf8(bytes).map_err(|error| {
-        let before = &error.as_bytes()[..error.utf8_error().valid_up_to()];
-        wrong(format!(
-            "line {} is not UTF-8",
-            before.split(|byte| *byte == b'\n').count()
-        ))
-    })
-}
-
 /// The text of a file.
 #[derive(Debug)]
 pub struct Source {
@@ -128,17 +100,7 @@ impl Source {
     ///
     /// Errors of the operating system, and a text that is not UTF-8.
     pub fn read(path: &Path) -> std::io::Result<Arc<Self>> {
-        Self::of(path, std::fs::read(path)?)
-    }
-
-    /// Returns the text of these bytes, with the path for messages.
-    ///
-    /// # Errors
-    ///
-    /// If the text is not UTF-8.
-    pub fn of(path: &Path, bytes: Vec<u8>) -> std::io::Result<Arc<Self>> {
-        let text = decode(bytes)?;
-        Ok(Arc::new(Self::new(path, crate::without_mark(&text))))
+        Ok(Arc::new(Self::new(path, encoding::read_text(path)?)))
     }
 
     /// Returns the position of a byte in the text.

@@ -22,8 +22,6 @@ const DEPTH_MAX: usize = 10;
 /// The most entries of one written map. The parser compares each key with all others, so this many take minutes.
 const ENTRIES_MAX: usize = 100_000;
 
-pub const NOT_UTF8: &str = "this value is not UTF-8 (perhaps Latin-1): save the file as UTF-8";
-
 /// A text is not valid HCL.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("line {line}, column {column}: {message}")]
@@ -114,9 +112,6 @@ fn json_error(text: &str) -> SyntaxError {
 pub fn parse_json_object(
     text: &str,
 ) -> Result<serde_json::Map<String, serde_json::Value>, SyntaxError> {
-    if let Some(offset) = text.find(char::REPLACEMENT_CHARACTER) {
-        return Err(at(text, offset, NOT_UTF8.to_owned()));
-    }
     serde_json::from_str(text).map_err(|error| invalid_json(text, &error))
 }
 

@@ -5,13 +5,12 @@ use std::borrow::Cow;
 use hcl_edit::Span;
 use hcl_edit::expr::{Expression, Traversal, TraversalOperator};
 
-use super::detail;
 use super::eval::{
     EvalError, Evaluated, Found, Scope, eval, fault, left, text_of, unsupported_error,
 };
 use super::number::Number;
 use super::source::{Origin, Site};
-use super::value::{Unknown, Value};
+use super::value::{Unknown, Value, Why};
 
 /// Each `[*]` can add a level of lists, which need the stack.
 const SPLATS_MAX: usize = 64;
@@ -247,9 +246,10 @@ fn with_workspace(
     };
     let selected = selected.filter(|selected| key.to_text().as_deref() == Some(*selected));
     if let (Some(selected), Some(first)) = (selected, first) {
-        error
-            .message
-            .push_str(&detail::wrong_workspace(selected, first));
+        error.why = Why::WrongWorkspace;
+        error.message += &format!(
+            ". The workspace is `{selected}`: select another one, e.g. with `TF_WORKSPACE={first}`"
+        );
     }
     error
 }

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
@@ -120,8 +121,8 @@ pub struct Cause {
     pub site: Site,
 }
 
-/// The kinds of reasons.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+/// The kinds of reasons. In JSON, a special case has the name of the kind above it.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Why {
     /// An attribute that AWS chooses. It is known after the resource was created.
@@ -138,12 +139,31 @@ pub enum Why {
     NoValue,
     /// A value of a provider, a backend, or another state.
     Elsewhere,
+    /// A file that does not exist. It may be created before Terraform runs.
+    #[serde(rename(serialize = "elsewhere"))]
+    MissingFile(#[serde(skip)] PathBuf),
     /// A number with too many digits.
     Number,
     /// Something that Terraform may accept, but that is not supported here.
     Unread,
+    /// A value that depends on itself, unless modules are evaluated output by output.
+    #[serde(rename(serialize = "unread"))]
+    Cycle,
+    /// A setting that the shell fills in when the machine boots, as it is written.
+    #[serde(rename(serialize = "unread"))]
+    AtBoot(#[serde(skip)] String),
     /// The expression has an error, which Terraform also reports.
     Error,
+    /// An object has no key for the selected workspace.
+    #[serde(rename(serialize = "error"))]
+    WrongWorkspace,
+}
+
+impl Why {
+    /// Returns whether Terraform rejects the expression, too.
+    pub fn is_error(&self) -> bool {
+        matches!(self, Self::Error | Self::WrongWorkspace)
+    }
 }
 
 impl fmt::Display for Why {
@@ -155,15 +175,25 @@ impl fmt::Display for Why {
             Self::Kind => "a type of machine resource that is not supported",
             Self::RemoteModule => "a module that is not downloaded",
             Self::NoValue => "a variable without a value",
-            Self::Elsewhere => "depends on a file or value that is not available here",
+            Self::Elsewhere | Self::MissingFile(_) => {
+                "depends on a file or value that is not available here"
+            }
             Self::Number => "a number with more digits than are supported",
-            Self::Unread => "not evaluated here",
-            Self::Error => "has an error",
+            Self::Unread | Self::Cycle | Self::AtBoot(_) => "not evaluated here",
+            Self::Error | Self::WrongWorkspace => "has an error",
         })
     }
 }
 
 impl Cause {
+    /// Returns the file, if the cause is that it does not exist.
+    pub fn missing_file(&self) -> Option<&Path> {
+        match &self.why {
+            Why::MissingFile(path) => Some(path),
+            _ => None,
+        }
+    }
+
     /// Returns the option that can set the unknown value, if there is one.
     pub fn option(&self) -> Option<&'static str> {
         let is_address = self.what.contains('.') && !self.what.contains(char::is_whitespace);
@@ -181,13 +211,13 @@ impl Cause {
 
     /// Like [`Self::all`], for a command that has other options.
     pub fn all_with_hints(causes: &[Self], hint_for: fn(&Self) -> String) -> String {
-        let mut kinds: BTreeMap<(Why, String), Vec<String>> = BTreeMap::new();
+        let mut kinds: BTreeMap<(&Why, String), Vec<String>> = BTreeMap::new();
         for cause in causes {
-            let parts = kinds.entry((cause.why, hint_for(cause))).or_default();
+            let parts = kinds.entry((&cause.why, hint_for(cause))).or_default();
             parts.push(format!("`{}`", cause.what));
             parts.dedup();
         }
-        let kind = |((why, hint), parts): (&(Why, String), &Vec<String>)| {
+        let kind = |((why, hint), parts): (&(&Why, String), &Vec<String>)| {
             let parts = match parts.split_last() {
                 Some((last, [])) => last.clone(),
                 Some((last, rest)) => format!("{} and {last}", rest.join(", ")),
@@ -421,7 +451,7 @@ mod tests {
 
     #[test]
     fn an_option_is_only_suggested_if_it_can_set_the_value() {
-        let site = Site::start_of(std::path::Path::new("main.tf"));
+        let site = Site::start_of(Path::new("main.tf"));
         let hint = |why, what: &str| {
             let what = what.to_owned();
             let site = site.clone();

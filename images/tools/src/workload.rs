@@ -126,7 +126,7 @@ fn parse(args: &[String]) -> Result<Options, String> {
         let value = inline
             .or_else(|| args.next().cloned())
             .ok_or_else(|| format!("`-{flag}` needs a value"))?;
-        let time = || duration::parse(&value).map(nanos);
+        let time = || duration::parse_unsigned(&value);
         match flag {
             "version" => options.version = value,
             "version-file" => options.version_file = Some(value),
@@ -141,10 +141,6 @@ fn parse(args: &[String]) -> Result<Options, String> {
         options.port = from_nomad.map(|p| number("port", &p)).transpose()?;
     }
     Ok(options)
-}
-
-fn nanos(n: rehearse_hcl::duration::Nanos) -> Duration {
-    Duration::from_nanos(u64::try_from(n).unwrap_or(0))
 }
 
 fn number<T: std::str::FromStr>(flag: &str, value: &str) -> Result<T, String> {
@@ -297,7 +293,7 @@ async fn answer(State(served): State<Arc<Served>>) -> Json<Whoami> {
 }
 
 async fn wait(state: State<Arc<Served>>, Path(time): Path<String>) -> axum::response::Response {
-    match duration::parse(&time).map(nanos) {
+    match duration::parse_unsigned(&time) {
         Ok(time) if time <= LONGEST_WAIT => {
             clock::sleep(time).await;
             answer(state).await.into_response()

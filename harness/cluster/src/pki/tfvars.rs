@@ -87,7 +87,7 @@ pub fn has_tfvar(path: &Path, name: &str) -> Result<bool, TfvarsError> {
 }
 
 fn body(path: &Path) -> Result<Body, TfvarsError> {
-    match std::fs::read_to_string(path) {
+    match rehearse_hcl::encoding::read_text(path) {
         Ok(text) => rehearse_hcl::text::parse_body(&text).map_err(|error| TfvarsError::Syntax {
             path: path.to_owned(),
             line: error.line,

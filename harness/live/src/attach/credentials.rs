@@ -224,8 +224,7 @@ fn read_optional(what: &'static str, path: Option<&String>) -> Result<String, Ap
 }
 
 fn read_file(what: &'static str, path: &Path) -> Result<String, ApiConnectError> {
-    let text = std::fs::read_to_string(path).map_err(unreadable(what, path.to_owned()))?;
-    Ok(rehearse_hcl::without_mark(&text).to_owned())
+    rehearse_hcl::encoding::read_text(path).map_err(unreadable(what, path.to_owned()))
 }
 
 fn unreadable(what: &'static str, path: PathBuf) -> impl FnOnce(std::io::Error) -> ApiConnectError {

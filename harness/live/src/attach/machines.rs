@@ -15,7 +15,7 @@ use super::{
     ApiCredentials, AttachError, AttachedCluster, DiscoveredCluster, Intent, LiveClusterFolder,
     NomadCluster, OperatorAccess, Ssh, ask,
 };
-use crate::aws::{AwsClient, Ec2Instance, GROUP_TAG};
+use crate::aws::{AwsClient, AwsError, Ec2Instance, GROUP_TAG};
 use crate::cluster::attachment::{access, outputs_in, parse};
 use crate::cluster::{
     AttachedAgent, AwsClusterDescription, AwsTimeouts, LiveCluster, LiveMachines, MachineDiscovery,
@@ -42,7 +42,6 @@ impl MachineSearch {
         let Some(TerraformDescription { text, file, .. }) = &self.description else {
             return Ok(Described::State(Value::Null));
         };
-        let text = rehearse_hcl::without_mark(text);
         let document = parse(text, file)?;
         if self.tag.is_none()
             && outputs_in(&document)["cluster"]["value"]["cluster_tag"].is_object()
@@ -378,7 +377,7 @@ fn without_agents(
     };
     let region = match managed.regions.len() {
         1 => managed.regions.first().cloned(),
-        _ => crate::aws::region(&operator.environment.aws),
+        _ => crate::aws::region(&operator.environment.aws).map_err(AwsError::from)?,
     };
     let Some(region) = region else {
         return Err(AttachError::input(

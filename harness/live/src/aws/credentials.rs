@@ -4,7 +4,9 @@
 //! identity is used instead.
 
 use std::fmt;
+use std::path::PathBuf;
 
+use rehearse_hcl::encoding::NotUtf8;
 use rehearse_nomad::environment::AwsEnvironment;
 use serde::Deserialize;
 use time::OffsetDateTime;
@@ -52,6 +54,9 @@ pub enum CredentialsError {
         /// The places that were searched, with the results.
         tried: Vec<String>,
     },
+    /// One of the shared files is not UTF-8.
+    #[error("cannot read `{}`: {why}", file.display())]
+    Encoding { file: PathBuf, why: NotUtf8 },
     /// The requested profile does not exist.
     #[error("there is no AWS profile `{profile}` in {files}")]
     NoProfile {
@@ -112,7 +117,7 @@ impl CredentialsError {
             Self::Command { .. } => {
                 "aws sts get-caller-identity    # sign in first: aws sso login, or aws login".to_owned()
             }
-            Self::Process { .. } => return None,
+            Self::Encoding { .. } | Self::Process { .. } => return None,
         })
     }
 }
@@ -175,7 +180,7 @@ async fn from_files(
     environment: &AwsEnvironment,
 ) -> Result<Result<Credentials, String>, CredentialsError> {
     let name = environment.profile.as_deref().unwrap_or("default");
-    let profile = Profile::read(environment);
+    let profile = Profile::read(environment)?;
     let files = [&environment.config_file, &environment.credentials_file];
     let shown: Vec<String> = files
         .iter()
@@ -477,7 +482,10 @@ mod tests {
             let found = find_credentials(&environment).await.unwrap();
             assert_eq!(found.access_key_id, expected, "{credentials}{config}");
             assert_ne!(found.session_token.as_deref(), Some("of-c"));
-            assert_eq!(crate::aws::region(&environment).unwrap(), "eu-west-3");
+            assert_eq!(
+                crate::aws::region(&environment).unwrap().unwrap(),
+                "eu-west-3"
+            );
         }
     }
 

@@ -125,7 +125,7 @@ impl AwsClient {
         Ok(Self {
             wire: Wire::new(environment)?,
             environment: environment.clone(),
-            configured: shared_files::endpoints(environment),
+            configured: shared_files::endpoints(environment)?,
             region: region.to_owned(),
             patience: AwsRetryPolicy {
                 attempts,

@@ -3,7 +3,10 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use rehearse_hcl::encoding;
 use rehearse_nomad::environment::AwsEnvironment;
+
+use super::credentials::CredentialsError;
 
 /// The settings of one section. Nested settings have keys such as `ec2.endpoint_url`.
 pub(super) type Section = BTreeMap<String, String>;
@@ -11,17 +14,27 @@ pub(super) type Section = BTreeMap<String, String>;
 /// The sections of a file with their headings, in the order of the file.
 type Sections = Vec<(String, Section)>;
 
-/// Reads a file. The syntax is that of Python's `configparser`, which AWS's tools use.
-fn sections(file: Option<&Path>) -> Sections {
-    let bytes = file
-        .and_then(|file| std::fs::read(file).ok())
-        .unwrap_or_default();
-    let text = rehearse_jobspec::jobspec::decode(bytes.clone())
-        .unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into_owned());
+/// Reads a file. Like AWS's tools, it takes one that cannot be opened as empty, and rejects another encoding.
+fn sections(file: Option<&Path>) -> Result<Sections, CredentialsError> {
+    let Some(file) = file else {
+        return Ok(Sections::new());
+    };
+    let bytes = std::fs::read(file).unwrap_or_default();
+    match encoding::decode(&bytes) {
+        Ok(text) => Ok(parse(text)),
+        Err(why) => Err(CredentialsError::Encoding {
+            file: file.to_owned(),
+            why,
+        }),
+    }
+}
+
+/// The syntax is that of Python's `configparser`, which AWS's tools use.
+fn parse(text: &str) -> Sections {
     let mut found = Sections::new();
     // The last key that is not nested, with its indentation.
     let mut parent: Option<(String, usize)> = None;
-    for line in rehearse_hcl::without_mark(&text).lines() {
+    for line in text.lines() {
         let trimmed = line.trim();
         if trimmed.is_empty() || trimmed.starts_with(['#', ';']) {
             continue;
@@ -69,11 +82,11 @@ pub(super) struct Profile {
 }
 
 impl Profile {
-    pub(super) fn read(environment: &AwsEnvironment) -> Self {
+    pub(super) fn read(environment: &AwsEnvironment) -> Result<Self, CredentialsError> {
         let name = environment.profile.as_deref().unwrap_or("default");
         let long = format!("profile {name}");
-        let config = sections(environment.config_file.as_deref());
-        let credentials = sections(environment.credentials_file.as_deref());
+        let config = sections(environment.config_file.as_deref())?;
+        let credentials = sections(environment.credentials_file.as_deref())?;
         let mut profile = Self {
             in_config: profile_in_config(&config, name),
             in_credentials: section(&credentials, name),
@@ -90,7 +103,7 @@ impl Profile {
             profile.in_config = profile.in_config.or(section(&config, name));
             profile.in_credentials = profile.in_credentials.or(section(&credentials, &long));
         }
-        profile
+        Ok(profile)
     }
 
     pub(super) fn get(&self, key: &str) -> Option<&String> {
@@ -124,24 +137,28 @@ fn profile_in_config(config: &Sections, name: &str) -> Option<Section> {
 }
 
 /// Returns the region of the environment, or else that of the profile.
-pub(crate) fn region(environment: &AwsEnvironment) -> Option<String> {
-    let given = environment.region.clone();
-    given.or_else(|| Profile::read(environment).get("region").cloned())
+pub(crate) fn region(environment: &AwsEnvironment) -> Result<Option<String>, CredentialsError> {
+    match &environment.region {
+        Some(region) => Ok(Some(region.clone())),
+        None => Ok(Profile::read(environment)?.get("region").cloned()),
+    }
 }
 
 /// Returns the addresses of AWS services from a profile, by the names of the services. The key `""` is
 /// for all others. Profiles for replacements of AWS need them, because their keys are not valid on AWS.
-pub(super) fn endpoints(environment: &AwsEnvironment) -> BTreeMap<String, String> {
+pub(super) fn endpoints(
+    environment: &AwsEnvironment,
+) -> Result<BTreeMap<String, String>, CredentialsError> {
     let mut found = BTreeMap::new();
-    let sections = sections(environment.config_file.as_deref());
+    let sections = sections(environment.config_file.as_deref())?;
     let name = environment.profile.as_deref().unwrap_or("default");
     let profile = profile_in_config(&sections, name).or(section(&sections, name));
     let Some(profile) = profile.filter(|_| !environment.ignore_endpoints) else {
-        return found;
+        return Ok(found);
     };
     let ignored = profile.get("ignore_configured_endpoint_urls");
     if ignored.is_some_and(|value| value.eq_ignore_ascii_case("true")) {
-        return found;
+        return Ok(found);
     }
     let all = profile.get("endpoint_url").cloned();
     found.extend(all.map(|url| (String::new(), url)));
@@ -154,7 +171,7 @@ pub(super) fn endpoints(environment: &AwsEnvironment) -> BTreeMap<String, String
         let service = key.strip_suffix(".endpoint_url")?;
         Some((service.replace('_', ""), url.clone()))
     }));
-    found
+    Ok(found)
 }
 
 #[cfg(test)]
@@ -172,15 +189,28 @@ mod tests {
             profile: Some("local".to_owned()),
             ..AwsEnvironment::default()
         };
-        let found = endpoints(&environment);
+        let found = endpoints(&environment).unwrap();
         assert_eq!(found[""], "http://127.0.0.1:4566");
         assert_eq!(found["ec2"], "http://127.0.0.1:5000");
         environment.ignore_endpoints = true;
-        assert!(endpoints(&environment).is_empty());
+        assert!(endpoints(&environment).unwrap().is_empty());
         environment.ignore_endpoints = false;
         environment.profile = Some("off".to_owned());
-        assert!(endpoints(&environment).is_empty());
+        assert!(endpoints(&environment).unwrap().is_empty());
         environment.profile = None;
-        assert!(endpoints(&environment).is_empty());
+        assert!(endpoints(&environment).unwrap().is_empty());
+    }
+
+    #[test]
+    fn a_file_in_another_encoding_is_not_taken_as_empty() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("config");
+        std::fs::write(&file, b"[default]\n# K\xf6ln\n").unwrap();
+        let environment = AwsEnvironment {
+            config_file: Some(file),
+            ..AwsEnvironment::default()
+        };
+        let message = endpoints(&environment).unwrap_err().to_string();
+        assert!(message.contains("line 2 is not UTF-8"), "{message}");
     }
 }

@@ -82,7 +82,6 @@ impl StoredInventory {
     /// `source` is the inventory's name in errors.
     pub fn parse(source: &str, json: &str) -> Result<Self, InventoryError> {
         let path = source.to_owned();
-        let json = json.trim_start_matches('\u{feff}');
         let stored: Self = serde_json::from_str(json).map_err(|error| InventoryError::Invalid {
             path: path.clone(),
             line: error.line(),
@@ -140,10 +139,10 @@ fn read_limited(path: &Path) -> io::Result<String> {
         return Err(io::Error::other(format!("it is larger than {limit} MiB")));
     }
 
-    let mut text = String::new();
+    let mut bytes = Vec::new();
     let file = std::fs::File::open(path)?;
-    file.take(FILE_BYTES_MAX).read_to_string(&mut text)?;
-    Ok(text)
+    file.take(FILE_BYTES_MAX).read_to_end(&mut bytes)?;
+    Ok(rehearse_hcl::encoding::decode(&bytes)?.to_owned())
 }
 
 #[cfg(test)]
@@ -155,7 +154,7 @@ mod tests {
     #[test]
     fn a_file_that_lacks_a_part_or_is_of_a_later_program_is_rejected() {
         let text = include_str!("../../../tests/stored/5cc14e45/inventory.json");
-        StoredInventory::parse("prod", &format!("\u{feff}{text}")).unwrap();
+        StoredInventory::parse("prod", text).unwrap();
 
         for (pointer, value, expected) in [
             ("/schema", json!(99), "has schema 99"),

@@ -271,8 +271,8 @@ pub fn prefixes(key: &str) -> impl Iterator<Item = &str> {
 }
 
 /// FNV-1a. Sixteen bits show a change, and are too few to recover a secret.
-pub fn checksum(text: &str) -> u32 {
-    let hash = text.bytes().fold(0x811c_9dc5_u32, |hash, byte| {
+pub fn checksum(bytes: impl AsRef<[u8]>) -> u32 {
+    let hash = bytes.as_ref().iter().fold(0x811c_9dc5_u32, |hash, &byte| {
         (hash ^ u32::from(byte)).wrapping_mul(0x0100_0193)
     });
     (hash >> 16) ^ (hash & 0xffff)

@@ -19,7 +19,7 @@ use std::io::Read as _;
 use std::path::Path;
 
 use rehearse_hcl::source::Site;
-use rehearse_hcl::value::{Cause, Value, Why};
+use rehearse_hcl::value::{Cause, Value};
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::spec::{Arch, Role};
 use rehearse_terraform::{
@@ -268,7 +268,7 @@ impl AwsCluster {
 fn rejected_blocks(configuration: &TerraformConfiguration) -> Vec<UnevaluatedPart> {
     let mut rejected = configuration.unevaluated.clone();
     rejected.retain(|part| {
-        part.cause.why == Why::Error
+        part.cause.why.is_error()
             && machines::is_module_or_machine(&part.address)
             && !is_outdated(configuration, &part.cause)
     });

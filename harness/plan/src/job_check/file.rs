@@ -1,10 +1,10 @@
 //! Reads job files, with a size limit.
 
 use std::fs::File;
-use std::io::{self, Read as _};
+use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
-use rehearse_jobspec::jobspec::decode;
+use rehearse_hcl::{encoding, without_mark};
 
 /// The maximum size of a job file, in bytes. Nomad itself has no limit, but large jobs cause problems:
 /// each server stores the job in Raft's log. From 512 KiB on, Raft warns that heartbeats may be late,
@@ -15,12 +15,11 @@ pub const SIZE_MAX: u64 = 10 << 20;
 /// Why a job file was not read.
 #[derive(Debug, thiserror::Error)]
 pub enum JobFileReadError {
-    /// The operating system returned an error.
+    /// The operating system returned an error, or the file is not UTF-8.
     #[error("cannot read `{}`", path.display())]
     Read {
         /// The file.
         path: PathBuf,
-        /// The operating system's error.
         #[source]
         source: std::io::Error,
     },
@@ -45,28 +44,37 @@ fn in_mib(bytes: u64) -> String {
     }
 }
 
-/// Reads a job file.
-///
-/// As on a cluster, bytes that are not valid UTF-8 become `\u{fffd}`.
+/// Reads a job file. It keeps its byte order mark, because the check rejects one in JSON.
 ///
 /// # Errors
-/// If it cannot be read, is UTF-16, or is larger than [`SIZE_MAX`].
+/// If it cannot be read, is not UTF-8, or is larger than [`SIZE_MAX`].
 pub fn read(path: &Path) -> Result<String, JobFileReadError> {
-    decode(bytes_of(path)?).map_err(|why| JobFileReadError::Read {
-        path: path.to_owned(),
-        source: io::Error::new(io::ErrorKind::InvalidData, why),
-    })
+    match encoding::decode_with_mark(&read_bytes(path)?) {
+        Ok(text) => Ok(text.to_owned()),
+        Err(error) => Err(JobFileReadError::Read {
+            path: path.to_owned(),
+            source: error.into(),
+        }),
+    }
 }
 
-/// Like [`read`], for a file that must not stop the others of its folder. A text in UTF-16 keeps its zeros, for which
-/// the check refuses it.
-pub fn read_in_any_encoding(path: &Path) -> Result<String, JobFileReadError> {
-    let bytes = bytes_of(path)?;
-    let ([0xff, 0xfe, text @ ..] | [0xfe, 0xff, text @ ..] | text) = &bytes[..];
-    Ok(String::from_utf8_lossy(text).into_owned())
+/// Returns what can be searched in a file that may be anything: the parts that are UTF-8, without zeros. This finds a
+/// job in another encoding, too, which [`read`] then rejects.
+pub fn searchable_text(path: &Path) -> Option<String> {
+    // A pipe may never end.
+    if !path.is_file() {
+        return None;
+    }
+    let bytes = read_bytes(path).ok()?;
+    let text: String = bytes.utf8_chunks().map(|chunk| chunk.valid()).collect();
+    Some(without_mark(&text).replace('\0', ""))
 }
 
-fn bytes_of(path: &Path) -> Result<Vec<u8>, JobFileReadError> {
+/// Reads a file as it is.
+///
+/// # Errors
+/// If it cannot be read, or is larger than [`SIZE_MAX`].
+pub fn read_bytes(path: &Path) -> Result<Vec<u8>, JobFileReadError> {
     let failed = |source| JobFileReadError::Read {
         path: path.to_owned(),
         source,
@@ -102,7 +110,7 @@ mod tests {
         // A sparse file: it uses no space on the disk, but reading it would take seconds.
         let file = File::create(&path).unwrap();
         file.set_len(SIZE_MAX).unwrap();
-        assert_eq!(read(&path).unwrap().len() as u64, SIZE_MAX);
+        assert_eq!(read_bytes(&path).unwrap().len() as u64, SIZE_MAX);
         file.set_len(200 << 20).unwrap();
         let message = read(&path).unwrap_err().to_string();
         let message = message.split(&*path.to_string_lossy()).nth(1).unwrap();

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use rehearse_nomad::listing::{self, ListingDepth};
 
-use super::{JobFileReadError, is_job_file, read_in_any_encoding};
+use super::{JobFileReadError, is_job_file, read};
 
 /// The path and text of a job file that was read for checking.
 #[derive(Clone, Debug)]
@@ -46,7 +46,7 @@ impl JobFileToCheck {
         }
         let mut found = Vec::new();
         for path in paths {
-            let text = read_in_any_encoding(&path)?;
+            let text = read(&path)?;
             found.push(Self { path, text });
         }
         Ok(found)

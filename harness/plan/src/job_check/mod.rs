@@ -34,8 +34,7 @@ use serde::Serialize;
 
 use self::terraform::AwsCluster;
 
-pub use self::file::read_in_any_encoding;
-pub use self::file::{JobFileReadError, SIZE_MAX, read};
+pub use self::file::{JobFileReadError, SIZE_MAX, read, read_bytes, searchable_text};
 pub use self::json::api_job_as_hcl;
 pub use self::recognise::is_job_file;
 pub use self::sources::{JobSourceText, SourceError};
@@ -328,15 +327,7 @@ pub fn check_with(
         let message = format!("cannot check for Nomad {version}: use {OLDEST} or later");
         log.error(0, JobFindingSubject::Version, message);
     }
-    if let Some(at) = log.text.find(char::REPLACEMENT_CHARACTER) {
-        let message = "this is not UTF-8 (perhaps Latin-1), and Nomad would read it as `\u{fffd}`: save the file as UTF-8";
-        log.warn(at, JobFindingSubject::Names, message);
-    }
-    let job = if let Err(why) = jobspec::decode(text.into()) {
-        log.findings.clear();
-        log.error(0, JobFindingSubject::Names, why);
-        None
-    } else if text::is_json(log.text) {
+    let job = if text::is_json(log.text) {
         if text.starts_with('\u{feff}') {
             let message =
                 "Nomad rejects JSON with a byte order mark: save the file as UTF-8 without one";

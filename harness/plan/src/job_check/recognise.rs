@@ -6,7 +6,7 @@ use regex::regex;
 use rehearse_nomad::listing::UnreadFileReason;
 use serde::de::IgnoredAny;
 
-use super::file::read_in_any_encoding;
+use super::file::searchable_text;
 use super::json;
 
 /// Returns whether a file is a job.
@@ -21,7 +21,7 @@ pub fn is_job_file(path: &Path) -> Result<bool, UnreadFileReason> {
     }
     if ends_with(&[".nomad.hcl", ".nomad", ".nomad.json"]) {
         // `nomad node pool init` writes `pool.nomad.hcl`.
-        if text_of(path).is_some_and(|text| is_node_pool(&text)) {
+        if searchable_text(path).is_some_and(|text| is_node_pool(&text)) {
             return Err(UnreadFileReason::NoJob);
         }
         return Ok(!path.is_dir());
@@ -29,15 +29,14 @@ pub fn is_job_file(path: &Path) -> Result<bool, UnreadFileReason> {
     if !ends_with(&[".hcl", ".json", ".job"]) {
         return Ok(false);
     }
-    let text = text_of(path).ok_or(UnreadFileReason::Unreadable)?;
-    let text = rehearse_hcl::without_mark(&text);
+    let text = searchable_text(path).ok_or(UnreadFileReason::Unreadable)?;
     let is_broken = ends_with(&[".json"])
         && text.contains("\"TaskGroups\"")
-        && serde_json::from_str::<IgnoredAny>(text).is_err();
+        && serde_json::from_str::<IgnoredAny>(&text).is_err();
     // The first line of a block `job`, or the beginning of a job as `nomad job run -output` writes it.
     let beginning =
         regex!(r#"(?mR)^\s*job(\s*"|\s+[\w-]+\s*\{)|\A\s*\{\s*"Job"\s*:\s*\{[^{}]*"ID""#);
-    if is_broken || json::is_job(text) || beginning.is_match(text) {
+    if is_broken || json::is_job(&text) || beginning.is_match(&text) {
         Ok(true)
     } else if name == "rehearse.hcl" || ends_with(&[".scenario.hcl", ".tf.json"]) {
         Ok(false)
@@ -50,11 +49,4 @@ fn is_node_pool(text: &str) -> bool {
     text.contains("node_pool")
         && rehearse_hcl::text::parse_body(text)
             .is_ok_and(|body| body.has_blocks("node_pool") && !body.has_blocks("job"))
-}
-
-/// Of a file in UTF-16, only the characters that are ASCII are right.
-fn text_of(path: &Path) -> Option<String> {
-    // A pipe may never end.
-    let text = path.is_file().then(|| read_in_any_encoding(path))?;
-    Some(text.ok()?.replace('\0', ""))
 }

@@ -10,7 +10,6 @@ use rehearse_hcl::source::Site;
 use rehearse_jobspec::jobspec::Values;
 use rehearse_nomad::listing::{self, ListingDepth, UnreadFileReason};
 
-use super::file::read_in_any_encoding;
 use super::terraform::{self, ReadError};
 use super::{FilePosition, JobFileReadError, JobFinding, is_job_file, read};
 use crate::job_check::{JobFileError, JobFileToCheck};
@@ -210,7 +209,7 @@ fn of_folder(folder: &Path) -> Result<Vec<JobSourceText>, JobFileError> {
     for path in paths {
         jobs.push(JobSourceText {
             listed: listed.take(),
-            ..JobSourceText::of_file(&path.display().to_string(), read_in_any_encoding(&path)?)
+            ..JobSourceText::of_file(&path.display().to_string(), read(&path)?)
         });
     }
     Ok(jobs)

@@ -589,15 +589,6 @@ fn a_large_map_is_accepted_with_a_warning() {
 }
 
 #[test]
-fn latin_1_is_accepted_and_reported_with_its_line() {
-    let text = PLAIN.replace("  group", "  # caf\u{fffd}\n  group");
-    let messages = messages_of(&text, &CheckOptions::default());
-    assert_eq!(messages.len(), 1, "{messages:?}");
-    let wanted = "warning: a.nomad.hcl:4:8: this is not UTF-8 (perhaps Latin-1)";
-    assert!(messages[0].starts_with(wanted), "{messages:?}");
-}
-
-#[test]
 fn a_job_that_is_too_large_gets_one_error_before_it_is_built() {
     let dynamic = |name: &str, inner: &str| {
         format!("dynamic \"{name}\" {{\nfor_each = range(1000)\ncontent {{\n{inner}\n}}\n}}")

@@ -205,30 +205,3 @@ fn hit(finding: &job_check::JobFinding) -> Hit {
     }
     Hit::new(&site, finding.message.clone())
 }
-
-#[cfg(test)]
-mod tests {
-    use rehearse_terraform::{VariableInputs, read};
-
-    use super::*;
-
-    #[test]
-    fn a_job_in_utf_16_is_refused_and_does_not_stop_the_other_checks() {
-        let scratch = tempfile::tempdir().unwrap();
-        let dir = scratch.path();
-        std::fs::write(dir.join("main.tf"), "locals {}\n").unwrap();
-        std::fs::write(dir.join("b.nomad"), "job \"b\" {").unwrap();
-        let configuration = read(dir, &VariableInputs::default()).unwrap();
-        let cluster = AwsCluster::of(&configuration, dir);
-        for to_bytes in [u16::to_le_bytes, u16::to_be_bytes] {
-            let wide = "\u{feff}job \"a\" {}\n".encode_utf16().flat_map(to_bytes);
-            std::fs::write(dir.join("a.nomad"), Vec::from_iter(wide)).unwrap();
-            let jobs = JobFileToCheck::find(dir).unwrap();
-            let mut findings = crate::lint::check(&configuration, &cluster, &jobs);
-            findings.retain(|finding| finding.rule == "job-refused");
-            assert_eq!(findings.len(), 2, "{findings:?}");
-            assert!(findings[0].message.contains("it is UTF-16"), "{findings:?}");
-            assert!(findings[1].site.file.ends_with("b.nomad"), "{findings:?}");
-        }
-    }
-}

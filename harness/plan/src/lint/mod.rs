@@ -302,7 +302,7 @@ fn is_suppressed(lines: &[String], line: usize, rule: &str) -> bool {
 }
 
 fn lines_of(file: &Path) -> Vec<String> {
-    std::fs::read_to_string(file)
+    rehearse_hcl::encoding::read_text(file)
         .map(|text| text.lines().map(str::to_owned).collect())
         .unwrap_or_default()
 }

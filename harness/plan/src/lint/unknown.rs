@@ -99,8 +99,8 @@ fn variables(subject: &Subject<'_>) -> Vec<Hit> {
 fn unevaluated(subject: &Subject<'_>) -> Vec<Hit> {
     addresses_by_cause(subject, |cause| {
         // Values that AWS chooses when it creates something cannot be in the configuration.
-        let others = [Why::AfterApply, Why::Error, Why::RemoteModule];
-        !others.contains(&cause.why) && !cause.what.contains(WRITTEN_OUT)
+        let has_own_rule = cause.why.is_error() || cause.why == Why::RemoteModule;
+        cause.why != Why::AfterApply && !has_own_rule && !cause.what.contains(WRITTEN_OUT)
     })
     .into_iter()
     .map(|(cause, addresses)| {
@@ -113,10 +113,10 @@ fn unevaluated(subject: &Subject<'_>) -> Vec<Hit> {
 
 /// Keys and the like are rarely committed, and the files of user data have a rule of their own.
 fn lacks_template(subject: &Subject<'_>, cause: &Cause) -> bool {
-    let is_code = regex::regex!(r"\.(nomad|sh|tftpl|tpl)`?$");
-    cause
+    let ending = cause
         .missing_file()
-        .is_some_and(|path| is_code.is_match(path))
+        .and_then(|path| path.extension()?.to_str());
+    matches!(ending, Some("nomad" | "sh" | "tftpl" | "tpl"))
         && !subject
             .machines()
             .iter()
@@ -125,21 +125,23 @@ fn lacks_template(subject: &Subject<'_>, cause: &Cause) -> bool {
 
 fn refused(subject: &Subject<'_>) -> Vec<Hit> {
     let mut refused = addresses_by_cause(subject, |cause| {
-        (cause.why == Why::Error || lacks_template(subject, cause))
+        (cause.why.is_error() || lacks_template(subject, cause))
             && !crate::aws::is_outdated(subject.configuration, cause)
     });
     // In a workspace without values, all of them are missing. The first one is enough.
     let mut others = 0;
     let mut first = true;
     refused.retain(|cause, _| {
-        let repeats = cause.is_wrong_workspace() && !std::mem::take(&mut first);
+        let repeats = cause.why == Why::WrongWorkspace && !std::mem::take(&mut first);
         others += usize::from(repeats);
         !repeats
     });
     let mut hits = Vec::new();
     for (cause, addresses) in refused {
         let more = match others {
-            1.. if cause.is_wrong_workspace() => format!(" ({others} more are missing there)"),
+            1.. if cause.why == Why::WrongWorkspace => {
+                format!(" ({others} more are missing there)")
+            }
             _ => String::new(),
         };
         let message = format!("{}: {}{more}", list_names(&addresses), cause.what);

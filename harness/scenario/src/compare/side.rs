@@ -203,7 +203,7 @@ struct Heading {
 
 fn read_file(path: &Path) -> Result<Vec<Run>, SideError> {
     let text = read_text(path)?;
-    let text = rehearse_hcl::without_mark(&text);
+    let text = text.as_str();
     let is_many = text.trim_start().starts_with('[');
     if !is_many && parse_json::<Heading>(path, text)?.scenario == WITHOUT_RUN {
         let stored = StoredInventory::parse(&path.display().to_string(), text)?;
@@ -235,7 +235,7 @@ fn read_file(path: &Path) -> Result<Vec<Run>, SideError> {
 }
 
 fn read_text(path: &Path) -> Result<String, SideError> {
-    rehearse_hcl::source::read_text(path).map_err(|source| unreadable(path, source))
+    rehearse_hcl::encoding::read_text(path).map_err(|source| unreadable(path, source))
 }
 
 fn unreadable(path: &Path, source: std::io::Error) -> SideError {

@@ -6,11 +6,11 @@ use std::time::Duration;
 use hcl_edit::Span as _;
 use hcl_edit::expr::Expression;
 use hcl_edit::structure::Block;
+use rehearse_hcl::duration;
 use rehearse_nomad::client::DEFAULT_NAMESPACE;
 use rehearse_nomad::spelling::suggest;
 use serde_json::Value as Json;
 
-use super::duration;
 use super::reader::Reader;
 use super::value::kind_of;
 use crate::grammar::{
@@ -261,7 +261,7 @@ fn parse_duration(name: &str, value: &Json) -> Result<Duration, String> {
         Json::Number(number) => Err(format!(
             "`{name}` is a duration and needs a unit (did you mean `\"{number}s\"`?)"
         )),
-        Json::String(text) => match duration::parse(text) {
+        Json::String(text) => match duration::parse_unsigned(text) {
             Ok(Duration::ZERO) => Err(format!("`{name}` must be longer than 0")),
             read => read,
         },
@@ -274,7 +274,7 @@ fn parse_limit(arg: &ArgumentSyntax, value: &Json, timed: bool) -> Result<f64, S
     let name = arg.name;
     match (timed, value) {
         (false, Json::Number(number)) => Ok(number.as_f64().unwrap_or(f64::NAN)),
-        (true, Json::String(text)) => Ok(duration::parse(text)?.as_secs_f64() * 1000.0),
+        (true, Json::String(text)) => Ok(duration::parse_unsigned(text)?.as_secs_f64() * 1000.0),
         (true, Json::Number(number)) => Err(format!(
             "the measurement is a time, so `{name}` needs a unit (did you mean `\"{number}ms\"`?)"
         )),

@@ -8,7 +8,7 @@ use std::path::Path;
 use hcl_edit::Span as _;
 use hcl_edit::expr::{Expression, Traversal};
 use hcl_edit::structure::{Block, Body};
-use rehearse_hcl::text;
+use rehearse_hcl::{encoding, text};
 use rehearse_jobspec::jobspec::{self, Values, ValuesFile};
 use rehearse_nomad::client::DEFAULT_NAMESPACE;
 use rehearse_nomad::spelling::suggest;
@@ -84,16 +84,12 @@ impl Reader<'_> {
             return self.refuse(place, "a built-in scenario can only use built-in jobs");
         };
         let at = folder.join(path);
-        let read = std::fs::read(&at).and_then(|bytes| {
-            let decoded = jobspec::decode(bytes);
-            decoded.map_err(|why| io::Error::new(io::ErrorKind::InvalidData, why))
-        });
         let shown = at.display().to_string();
-        let message = match read {
+        let message = match encoding::read_text(&at) {
             Ok(text) => {
                 let name = at.file_name().unwrap_or_default().to_string_lossy();
                 let name = name.split('.').next().unwrap_or_default();
-                return self.parse_job(shown, name, rehearse_hcl::without_mark(&text));
+                return self.parse_job(shown, name, &text);
             }
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
                 let hint = suggest_file(&at, path);

@@ -244,10 +244,11 @@ pub enum LibraryError {
 impl ScenarioSource {
     /// Reads a script's file.
     pub fn at(path: &Path) -> Result<Self, LibraryError> {
-        let text = rehearse_hcl::source::read_text(path).map_err(|source| LibraryError::Read {
-            path: path.to_owned(),
-            source,
-        })?;
+        let text =
+            rehearse_hcl::encoding::read_text(path).map_err(|source| LibraryError::Read {
+                path: path.to_owned(),
+                source,
+            })?;
         let folder = path.parent().unwrap_or(Path::new("")).to_owned();
         Ok(Self {
             name: name_of_file(path),
@@ -374,9 +375,9 @@ pub fn left_out(folder: &Path, depth: ListingDepth) -> Vec<String> {
         if !path.is_file() || !(name.ends_with(".hcl") || name.ends_with(".scenario")) {
             return None;
         }
-        let text = rehearse_hcl::source::read_text(path).unwrap_or_default();
+        let text = rehearse_hcl::encoding::read_text(path).unwrap_or_default();
         if !name.ends_with(ENDING) {
-            let mut lines = rehearse_hcl::without_mark(&text).lines();
+            let mut lines = text.lines();
             let is_scenario = lines.any(|line| line.trim_start().starts_with("scenario \""));
             return is_scenario.then_some(UnreadFileReason::WrongEnding);
         }

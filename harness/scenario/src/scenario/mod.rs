@@ -6,7 +6,6 @@
 
 mod agents;
 mod arguments;
-mod duration;
 mod format;
 mod incident;
 mod job_file;
@@ -29,7 +28,6 @@ use serde::Serialize;
 
 use crate::step::{ExactCluster, Step, all_steps};
 
-pub use duration::{parse as duration, parse_or_seconds as duration_or_seconds};
 pub use format::format;
 pub use incident::{OUTAGES, RealIncident};
 pub(crate) use job_file::job_id;

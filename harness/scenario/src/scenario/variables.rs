@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use hcl_edit::Span as _;
 use hcl_edit::expr::Expression;
 use hcl_edit::structure::{Block, Structure};
+use rehearse_hcl::duration;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
-use super::duration;
 use super::reader::{Reader, Span};
 use super::value::kind_of;
 
@@ -101,7 +101,7 @@ impl Reader<'_> {
             ("string", Json::String(_)) | ("number", Json::Number(_)) | ("bool", Json::Bool(_)) => {
                 return true;
             }
-            ("duration", Json::String(text)) => match duration::parse(text) {
+            ("duration", Json::String(text)) => match duration::parse_unsigned(text) {
                 Ok(_) => return true,
                 Err(why) => why,
             },
@@ -126,7 +126,7 @@ fn parse_value(of: &str, text: &str) -> Result<Json, String> {
             .parse::<bool>()
             .map(Json::from)
             .map_err(|_| format!("`{text}` is neither `true` nor `false`")),
-        "duration" => duration::parse(text).map(|_| Json::from(text)),
+        "duration" => duration::parse_unsigned(text).map(|_| Json::from(text)),
         _ => Ok(Json::from(text)),
     }
 }

@@ -170,9 +170,7 @@ fn read(path: &Path) -> Result<TerraformDescription, Failure> {
             std::fs::read(&file),
         )
     };
-    let text = bytes
-        .map_err(|error| error.to_string())
-        .and_then(rehearse_jobspec::jobspec::decode);
+    let text = bytes.and_then(|bytes| Ok(rehearse_hcl::encoding::decode(&bytes)?.to_owned()));
     let text = text.map_err(|why| {
         Failure::input(format!("cannot read `{file}`: {why}"))
             .hint("terraform show -json | rehearse ... --attach -")

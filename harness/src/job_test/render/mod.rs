@@ -189,7 +189,10 @@ fn name_of(path: &Path, copy: &TreeCopy) -> PathBuf {
 fn parse(mut source: JobSourceText, values: &Values, copy: &TreeCopy) -> UserJob {
     source.text = copy.as_today(&source.text);
     let folders = copy.folders_for(Path::new(&source.name));
-    let values = values.clone().with_folders(&folders);
+    let values = Values {
+        folders,
+        ..values.clone()
+    };
     let mut job = UserJob::of(source, &values, VariableRecipients::SeveralJobs);
     job.source.rename_files(&|path| name_of(path, copy));
     job

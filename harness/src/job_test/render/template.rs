@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use rehearse_plan::job_check::read_in_any_encoding;
+use rehearse_plan::job_check::searchable_text;
 
 use crate::job_test::tree_copy::TreeCopy;
 
@@ -22,7 +22,7 @@ impl JobTemplate {
         for path in copy.files().unwrap_or_default() {
             let file = path.metadata();
             if file.is_ok_and(|file| file.is_file() && file.len() <= BYTES_MAX)
-                && let Ok(text) = read_in_any_encoding(&path)
+                && let Some(text) = searchable_text(&path)
                 && super::printed::has_job(&text)
             {
                 templates.push(Self { path, text });

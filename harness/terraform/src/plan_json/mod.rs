@@ -17,6 +17,7 @@ use std::io::Read;
 use std::path::Path;
 use std::sync::Arc;
 
+use rehearse_hcl::encoding;
 use rehearse_hcl::source::{Site, Source};
 use rehearse_hcl::value::Value;
 use serde_json::Value as Json;
@@ -69,7 +70,8 @@ pub fn read_stream(
             path: path.to_owned(),
         });
     }
-    read_text(&Source::of(path, bytes).map_err(io)?)
+    let text = encoding::decode(&bytes).map_err(|error| io(error.into()))?;
+    read_text(&Arc::new(Source::new(path, text)))
 }
 
 /// Reads output of Terraform. The path of `source` is its name in messages.

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use rehearse_hcl::eval::EvalError;
 use rehearse_hcl::provenance::Provenance;
+use rehearse_hcl::value::Why;
 
 use crate::collector::ResourceCollector;
 use crate::definition::{DefinitionError, ModuleDefinition};
@@ -72,7 +73,7 @@ pub(crate) fn read_nested(
         let cycles = configuration
             .unevaluated
             .iter()
-            .filter(|part| part.cause.is_cycle());
+            .filter(|part| part.cause.why == Why::Cycle);
         let cycles = cycles.count();
         let is_resolved = cycles == 0 && round > 1;
         let is_stuck = cycles >= previous_cycles;

@@ -140,7 +140,7 @@ impl<'a> Reader<'a> {
 
     pub(super) fn duration(&mut self, key: &'static str) -> Option<Duration> {
         let duration = match &self.take(key)?.value {
-            Value::Text(text) => parse_duration(text),
+            Value::Text(text) => duration::parse_unsigned(text).ok(),
             // As in Go, numbers without a unit are nanoseconds.
             Value::Number(nanos) if *nanos >= 0.0 => Some(Duration::from_nanos(*nanos as u64)),
             _ => None,
@@ -286,27 +286,4 @@ fn is_accepted(path: &str) -> bool {
     let mut keys = Key::all().filter(|key| key.path == path || key.path.starts_with(&block));
     TOLERATED.contains(&path)
         || keys.any(|key| key.is_supported_by(&followed) || key.is_supported_by(&version::OLDEST))
-}
-
-/// Parses durations in Go's format: `10s`, `1h30m`, `1.5s`, `100ms`. They cannot be negative.
-pub(super) fn parse_duration(text: &str) -> Option<Duration> {
-    let nanos = duration::parse(text).ok()?;
-    u64::try_from(nanos).ok().map(Duration::from_nanos)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn durations_are_those_of_go() {
-        let is = |text: &str| parse_duration(text);
-        assert_eq!(is("10s"), Some(Duration::from_secs(10)));
-        assert_eq!(is("1h30m"), Some(Duration::from_secs(5400)));
-        assert_eq!(is("200ms"), Some(Duration::from_millis(200)));
-        assert_eq!(is("1.5s"), Some(Duration::from_millis(1500)));
-        for wrong in ["", "10", "s", "10 s", "-1s", "1d"] {
-            assert_eq!(is(wrong), None, "{wrong}");
-        }
-    }
 }

@@ -303,11 +303,7 @@ fn parameters(uri: &Uri) -> Result<HashMap<String, String>, ApiError> {
 }
 
 fn parse_wait(text: &str) -> Result<Duration, ApiError> {
-    let nanos = rehearse_hcl::duration::parse(text)
-        .ok()
-        .and_then(|nanos| u64::try_from(nanos).ok());
-    let nanos = nanos.ok_or_else(|| ApiError::bad("Invalid wait time"))?;
-    Ok(Duration::from_nanos(nanos))
+    rehearse_hcl::duration::parse_unsigned(text).map_err(|_| ApiError::bad("Invalid wait time"))
 }
 
 fn rights(ctx: &Context, headers: &HeaderMap) -> Result<Acl, ApiError> {

@@ -21,7 +21,6 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
 
-use super::detail;
 use super::eval::{EvalError, Scope, fault};
 use super::language::Named;
 use super::limits::{self, Size};
@@ -53,13 +52,12 @@ struct Args<'a> {
     scope: &'a Scope<'a>,
     site: &'a Site,
     /// Set if a file could not be read.
-    lacks_file: &'a Cell<bool>,
+    unread_file: &'a Cell<Option<Why>>,
 }
 
 impl Args<'_> {
     /// Returns the message for a file that cannot be read.
     fn unreadable(&self, path: &Path, error: &io::Error) -> String {
-        self.lacks_file.set(true);
         match error.kind() {
             io::ErrorKind::NotFound => {
                 // Paths are relative to the current folder, not to that of the file that names them.
@@ -71,9 +69,14 @@ impl Args<'_> {
                 } else {
                     String::new()
                 };
-                detail::missing_file(path.display(), &more)
+                self.unread_file
+                    .set(Some(Why::MissingFile(path.to_owned())));
+                format!("there is no file `{}`{more}", path.display())
             }
-            _ => format!("cannot read `{}`: {error}", path.display()),
+            _ => {
+                self.unread_file.set(Some(Why::Elsewhere));
+                format!("cannot read `{}`: {error}", path.display())
+            }
         }
     }
 
@@ -283,14 +286,14 @@ fn apply(
     site: &Site,
 ) -> Result<Value, EvalError> {
     let path = values.first().and_then(Value::to_text).unwrap_or_default();
-    let lacks_file = Cell::new(false);
+    let unread_file = Cell::new(None);
     let computed = |values| {
         let args = Args {
             name,
             values,
             scope,
             site,
-            lacks_file: &lacks_file,
+            unread_file: &unread_file,
         };
         let result = implementation(&args)?;
         args.within_limits(limits::check(&result))?;
@@ -308,16 +311,12 @@ fn apply(
         (result, _) => result,
     };
     let placeholder_value = scope.names.and_then(|names| names.file_placeholder(&path));
-    if let (true, Err(_), Some(content)) = (lacks_file.get(), &result, placeholder_value) {
+    let unread_file = unread_file.take();
+    if let (Some(_), Err(_), Some(content)) = (&unread_file, &result, placeholder_value) {
         return Ok(content);
     }
     result.map_err(|message| EvalError {
-        // A missing file may be created before Terraform runs.
-        why: if lacks_file.get() {
-            Why::Elsewhere
-        } else {
-            Why::Error
-        },
+        why: unread_file.unwrap_or(Why::Error),
         ..fault(site.clone(), message)
     })
 }

@@ -10,7 +10,6 @@
 mod complete;
 mod defaults;
 mod dynamic;
-mod encoding;
 mod eval;
 pub mod fields;
 mod form;
@@ -40,7 +39,6 @@ use rehearse_hcl::text;
 use crate::types::Job;
 pub use complete::complete;
 pub use defaults::canonicalize;
-pub use encoding::decode;
 pub use hcl1::from_hcl1;
 pub use left_out::{add_missing, fill as add_missing_values};
 pub use line_index::LineIndex;

@@ -20,7 +20,7 @@ use super::values::to_hcl;
 use super::{JobspecError, Problem};
 
 /// Values for a job's variables. Later sources override earlier ones.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub struct Values {
     /// `NOMAD_VAR_name`, without the prefix. Variables that the job does not declare are ignored.
     pub environment: BTreeMap<String, String>,
@@ -28,6 +28,19 @@ pub struct Values {
     pub files: Vec<ValuesFile>,
     /// `-var name=value`.
     pub arguments: BTreeMap<String, String>,
+    /// The folders in which `file()` looks, in this order. The first is the one in which Nomad would run.
+    pub folders: Vec<PathBuf>,
+}
+
+impl Default for Values {
+    fn default() -> Self {
+        Self {
+            environment: BTreeMap::new(),
+            files: Vec::new(),
+            arguments: BTreeMap::new(),
+            folders: vec![PathBuf::from(".")],
+        }
+    }
 }
 
 /// A file that sets variables.
@@ -76,11 +89,6 @@ impl ValuesFile {
         }
         for attribute in body.attributes() {
             match evaluate_constant(&attribute.value) {
-                Ok(value) if value.to_string().contains(char::REPLACEMENT_CHARACTER) => reader
-                    .report(
-                        start_of(&attribute.value),
-                        rehearse_hcl::text::NOT_UTF8.to_owned(),
-                    ),
                 Ok(value) => drop(values.insert(attribute_name(attribute), value)),
                 Err(why) => reader.report(start_of(&attribute.value), why),
             }
@@ -125,28 +133,12 @@ impl Names for NoNames {
     fn note_file(&self, _: &Path) {}
 }
 
-/// [`Values`] is released and cannot get a field, so its folders are in `environment`. No variable has this name.
-const FOLDERS: &str = "=folders";
-
 impl Values {
-    /// Returns the folders in which `file()` looks, in this order.
-    pub fn folders(&self) -> Vec<PathBuf> {
-        let all = self.environment.get(FOLDERS).map_or(".", String::as_str);
-        all.split('\0').map(PathBuf::from).collect()
-    }
-
-    pub fn with_folders(mut self, folders: &[PathBuf]) -> Self {
-        let names = Vec::from_iter(folders.iter().map(|folder| folder.to_string_lossy()));
-        self.environment
-            .insert(FOLDERS.to_owned(), names.join("\0"));
-        self
-    }
-
     /// Lets `file()` also look beside a job's file.
-    pub fn beside(self, job: &str) -> Self {
-        let mut folders = self.folders();
-        folders.splice(1..1, Path::new(job).parent().map(Path::to_owned));
-        self.with_folders(&folders)
+    pub fn beside(mut self, job: &str) -> Self {
+        let folder = Path::new(job).parent().map(Path::to_owned);
+        self.folders.splice(1..1, folder);
+        self
     }
 
     /// Returns whether a value is set for a variable.
@@ -200,7 +192,7 @@ pub(super) fn evaluate_variables(
     let mut values = hcl::Map::new();
     let mut seen = BTreeSet::new();
     let mut unset = Vec::new();
-    reader.evaluator.folders = given.folders();
+    reader.evaluator.folders.clone_from(&given.folders);
     // Simulated servers follow a version before 2.1.0.
     let exact = !reader.evaluator.is_on_client();
     let file = BlockReader::file(reader, body);
@@ -454,21 +446,16 @@ mod tests {
     }
 
     #[test]
-    fn a_file_of_values_may_be_json_and_must_be_utf8() {
+    fn a_file_of_values_may_be_json() {
         let file = ValuesFile::read("a.json", "{ \"a\": [1] }").unwrap();
         assert_eq!(
             file.values,
-            ValuesFile::read("a", "# \u{fffd}\na = [1]").unwrap().values
+            ValuesFile::read("a", "a = [1]").unwrap().values
         );
-        for (text, why) in [
-            ("\na = \"\u{fffd}\"", "Latin-1"),
-            ("{\n\"a\": \"\u{fffd}\"}", "Latin-1"),
-            ("{\n,}", "invalid JSON"),
-            ("{}\nx", "invalid JSON"),
-        ] {
+        for text in ["{\n,}", "{}\nx"] {
             let errors = ValuesFile::read("a", text).unwrap_err();
             assert!(
-                errors[0].line == 2 && errors[0].message.contains(why),
+                errors[0].line == 2 && errors[0].message.contains("invalid JSON"),
                 "{errors:?}"
             );
         }

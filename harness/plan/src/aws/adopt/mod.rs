@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use rehearse_hcl::source::Site;
-use rehearse_hcl::value::{Cause, Why};
+use rehearse_hcl::value::Cause;
 use rehearse_nomad::spec::{
     Adopted, AdoptedSetting, Adoption, AgentName, Filter, HTTP_PORT, RPC_PORT, Role, SERF_PORT,
     Subnet,
@@ -149,7 +149,7 @@ fn no_server_message(
     let errors = cluster
         .unevaluated
         .iter()
-        .filter(|part| part.cause.why == Why::Error && is_module_or_machine(&part.address));
+        .filter(|part| part.cause.why.is_error() && is_module_or_machine(&part.address));
     for part in errors.take(LISTED_ERRORS_MAX) {
         let cause = &part.cause;
         text += &format!(

@@ -6,8 +6,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use regex::{Captures, regex};
+use rehearse_hcl::encoding::read_text;
 use rehearse_hcl::functions::{cleaned, from_json};
-use rehearse_hcl::source::{Site, read_text};
+use rehearse_hcl::source::Site;
 use rehearse_hcl::value::Value;
 use rehearse_nomad::spec::PLACEHOLDER;
 use rehearse_shell::ScriptWords;

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use hcl_edit::Span as _;
 use hcl_edit::structure::{Block, Body};
 use regex::{Captures, regex};
-use rehearse_hcl::source::read_text;
+use rehearse_hcl::encoding::read_text;
 use rehearse_nomad::spec::PLACEHOLDER;
 use rehearse_terraform::{TerraformConfiguration, VariableInputs, VariableOption, read};
 

@@ -2,7 +2,6 @@
 
 use std::path::Path;
 
-use rehearse_hcl::detail;
 use rehearse_hcl::value::{Cause, Value, Why};
 use rehearse_nomad::spec::PLACEHOLDER;
 use rehearse_shell::file_name;
@@ -78,8 +77,8 @@ impl AwsCluster {
                     && created_file(configuration, dir, arguments).is_none()
                 {
                     return Some(Cause {
-                        why: Why::Elsewhere,
-                        what: detail::missing_file(&source, ", which a provisioner copies"),
+                        what: format!("there is no file `{source}`, which a provisioner copies"),
+                        why: Why::MissingFile(source.into()),
                         site: machine.site.clone(),
                     });
                 }

@@ -141,7 +141,7 @@ fn section_of(key: &str) -> &'static str {
 /// Returns the lines without comments. A backslash continues a line, also across comments.
 fn joined_lines(text: &str) -> Vec<String> {
     let (mut lines, mut open) = (Vec::new(), String::new());
-    for line in text.trim_start_matches('\u{feff}').lines().chain([""]) {
+    for line in rehearse_hcl::without_mark(text).lines().chain([""]) {
         if line.trim_start().starts_with(['#', ';']) {
             continue;
         }

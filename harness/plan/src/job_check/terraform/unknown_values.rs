@@ -11,8 +11,8 @@ use rehearse_hcl::value::{Unknown, Why};
 /// than single values are unknown, or if the user can give Terraform what it lacks.
 pub(super) fn as_variables(jobspec: &Unknown) -> Option<String> {
     let partial = jobspec.partial.as_deref()?;
-    let mut reasons = jobspec.causes.iter().map(|cause| cause.why);
-    if text::is_json(partial) || reasons.any(|why| matches!(why, Why::NoValue | Why::Error)) {
+    let mut reasons = jobspec.causes.iter().map(|cause| &cause.why);
+    if text::is_json(partial) || reasons.any(|why| *why == Why::NoValue || why.is_error()) {
         return None;
     }
 

@@ -5,7 +5,7 @@ use std::path::Path;
 use nomad_harness::from::values::secret_variables;
 use nomad_harness::runs::ScenarioSelection;
 use nomad_harness::secrets::{add_from_file, add_header, is_public_header};
-use rehearse_hcl::source::read_text;
+use rehearse_hcl::encoding::read_text;
 use rehearse_nomad::secrets::{MASK, RunSecrets, is_secret_name, password_in};
 
 use super::effect::{CommandInvocation, is_in};

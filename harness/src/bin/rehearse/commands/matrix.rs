@@ -7,7 +7,7 @@ use clap::ValueEnum;
 use nomad_harness::failure::Failure;
 use nomad_harness::matrix::{self, CellPlan, CellTrigger, MatrixCell};
 use nomad_harness::runs::{self, SCENARIO_FOLDER};
-use rehearse_hcl::source::read_text;
+use rehearse_hcl::encoding::read_text;
 use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::listing::ListingDepth;

@@ -5,11 +5,11 @@ use std::time::{Duration, Instant};
 
 use nomad_harness::failure::Failure;
 use rehearse_cluster::local::{LifecycleError, LocalCluster};
+use rehearse_hcl::duration;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{AgentState, Target as _};
 use rehearse_plan::lists::quoted;
 use rehearse_scenario::runner::{UndoScope, machine_faults_by_hand};
-use rehearse_scenario::scenario::duration_or_seconds;
 
 use crate::context::Context;
 use crate::leftovers;
@@ -36,7 +36,7 @@ pub struct StartArgs {
     add_client: bool,
     /// How long to wait until the whole cluster is ready, e.g. `90s` or `5m` [default: 120s, longer
     /// for emulated agents].
-    #[arg(long, value_name = "TIME", value_parser = duration_or_seconds)]
+    #[arg(long, value_name = "TIME", value_parser = duration::parse_or_seconds)]
     timeout: Option<Duration>,
 }
 

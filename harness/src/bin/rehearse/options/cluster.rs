@@ -8,6 +8,7 @@ use nomad_harness::failure::Failure;
 use rehearse_cluster::engine::{EngineKind, EngineRequest, parse_binary};
 use rehearse_cluster::local::{ClusterRequest, LocalCluster};
 use rehearse_cluster::process::RuntimeChoice;
+use rehearse_hcl::duration;
 use rehearse_nomad::spec::{AgentName, Arch, ClusterSpec, DataSize, Pull, Role, Subnet};
 use rehearse_nomad::target::Target as _;
 use rehearse_nomad::time_scale::TimeScale;
@@ -104,7 +105,7 @@ pub struct ClusterArgs {
     pull: Pull,
     /// How long to wait for the cluster to be ready, e.g. `90s` or `5m` [default: 60s, longer for
     /// emulated agents].
-    #[arg(long, value_name = "TIME", value_parser = scenario::duration_or_seconds)]
+    #[arg(long, value_name = "TIME", value_parser = duration::parse_or_seconds)]
     pub timeout: Option<Duration>,
     /// Extra agent configuration, e.g. `server.raft_multiplier=2`. May be repeated.
     #[arg(long, value_name = "KEY=VALUE")]

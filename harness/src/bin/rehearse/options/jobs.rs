@@ -10,8 +10,8 @@ use nomad_harness::job_test::{
     ChangedOption, JobsUnderTest, OldTree, OptionsBeforeChange, RenderCommand, SupportingJobs,
 };
 use nomad_harness::runs::ScenarioSelection;
+use rehearse_hcl::duration;
 use rehearse_scenario::job::{JobTestMode, ScenarioJobs, UserRequest};
-use rehearse_scenario::scenario::duration_or_seconds;
 
 use crate::context::Context;
 use crate::options::job_variables::{self, JobVariableArgs};
@@ -49,7 +49,7 @@ pub struct JobArgs {
     files: FileArgs,
     /// How long to wait for each job, e.g. `90s` or `5m`, in addition to the time for which it must be
     /// healthy according to its file.
-    #[arg(long, requires = "job_files", value_name = "TIME", default_value = "120s", value_parser = duration_or_seconds)]
+    #[arg(long, requires = "job_files", value_name = "TIME", default_value = "120s", value_parser = duration::parse_or_seconds)]
     job_timeout: Duration,
 }
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use nomad_harness::failure::Failure;
 use rehearse_cluster::local::ClusterRequest;
 use rehearse_cluster::local::snapshot::Snapshot;
-use rehearse_hcl::source::read_text;
+use rehearse_hcl::encoding::read_text;
 use rehearse_nomad::causes::with_causes;
 use rehearse_scenario::runner::UserAgentConfig;
 

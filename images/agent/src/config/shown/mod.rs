@@ -9,13 +9,13 @@
 
 mod table;
 
+use rehearse_hcl::duration;
 use rehearse_jobspec::config::Part;
 use rehearse_jobspec::config::hcl::{Block, Value};
 use rehearse_jobspec::version;
 use semver::Version;
 use serde_json::{Value as Json, json};
 
-use super::reader::parse_duration;
 use table::{AGENT, CLIENT, SERVER};
 
 /// Nomad's values for an empty configuration (`DefaultConfig` in `command/agent/config.go`, and Go's
@@ -114,7 +114,7 @@ fn written(value: &Value, form: Form) -> Option<Json> {
         (Form::Text, Value::Text(text)) => Some(text.clone().into()),
         (Form::Text, value) => Some(plain(value).to_string().into()),
         (Form::Nanos, Value::Text(text)) => {
-            let nanos = parse_duration(text)?.as_nanos();
+            let nanos = duration::parse_unsigned(text).ok()?.as_nanos();
             u64::try_from(nanos).ok().map(Json::from)
         }
         (Form::Nanos, value @ Value::Number(_)) => Some(plain(value)),

@@ -52,22 +52,20 @@ fn add_block_settings(block: &hcl::Block, source: &Source, prefix: &str, content
     }
 }
 
-/// The end of the text about a value that the machine's shell fills in.
-/// `Unknown` is released and cannot get a field for this, so only this file writes and finds the phrase.
-const FILLED_IN_LATER: &str = " is filled in when the machine boots";
-
 /// If the machine's shell fills in the value, returns it as it is written.
 pub(super) fn as_written(unknown: &Unknown) -> Option<&str> {
-    let quoted = unknown.expression.strip_suffix(FILLED_IN_LATER)?;
-    Some(quoted.trim_matches('`'))
+    unknown.causes.iter().find_map(|cause| match &cause.why {
+        Why::AtBoot(written) => Some(written.as_str()),
+        _ => None,
+    })
 }
 
 /// Converts a value. Text that the shell of the boot script replaces is unknown.
 fn convert_value(value: &hcl::Value, site: &Site) -> Value {
     match value {
         hcl::Value::Text(text) if text.contains("${") => {
-            let what = format!("`{text}`{FILLED_IN_LATER}");
-            Value::Unknown(Unknown::of(Why::Error, what, site.clone()))
+            let what = format!("`{text}` is filled in when the machine boots");
+            Value::Unknown(Unknown::of(Why::AtBoot(text.clone()), what, site.clone()))
         }
         hcl::Value::Text(text) => Value::string(text),
         hcl::Value::Bool(value) => Value::Bool(*value),

@@ -21,10 +21,8 @@ pub fn trusted(path: PathBuf) -> Result<PathBuf, SettingsError> {
 
 /// Reads the file's text.
 pub fn text(path: &Path) -> Result<String, SettingsError> {
-    let text = rehearse_hcl::source::read_text(path).map_err(|error| {
-        SettingsError(vec![format!("cannot read `{}`: {error}", path.display())])
-    })?;
-    Ok(rehearse_hcl::without_mark(&text).to_owned())
+    rehearse_hcl::encoding::read_text(path)
+        .map_err(|error| SettingsError(vec![format!("cannot read `{}`: {error}", path.display())]))
 }
 
 #[cfg(test)]

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use nomad_harness::failure::Failure;
+use rehearse_hcl::duration;
 use rehearse_nomad::causes::with_causes;
 use rehearse_scenario::compare::{ComparisonOutcome, ComparisonSide, Gate, SideError, Tolerances};
 use rehearse_scenario::runner;
@@ -35,7 +36,7 @@ pub struct CompareArgs {
     #[arg(long, value_name = "NAME=TIMES")]
     tolerance: Vec<String>,
     /// Ignore differences between times up to this, e.g. `1s`.
-    #[arg(long, value_name = "TIME", value_parser = rehearse_scenario::scenario::duration)]
+    #[arg(long, value_name = "TIME", value_parser = duration::parse_unsigned)]
     slack: Option<std::time::Duration>,
     /// Also list what is accepted or was not compared. This adds the times that follow from the agents'
     /// timers, and the block for `rehearse.hcl` that would accept the differences.

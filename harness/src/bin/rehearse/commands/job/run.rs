@@ -10,11 +10,11 @@ use nomad_harness::deploy::{
     VariableRecipients, note_on_unused, verdict_with,
 };
 use nomad_harness::failure::Failure;
+use rehearse_hcl::duration;
 use rehearse_nomad::client::DEFAULT_NAMESPACE;
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_scenario::job::JobName;
 use rehearse_scenario::report::Verdict;
-use rehearse_scenario::scenario::duration_or_seconds;
 
 use crate::context::Context;
 use crate::options::names;
@@ -42,7 +42,7 @@ pub struct JobRunArgs {
     #[command(flatten)]
     variables: crate::options::job_variables::JobVariableArgs,
     /// How long to wait, e.g. `90s` or `5m`.
-    #[arg(long, value_name = "TIME", default_value = "120s", value_parser = duration_or_seconds)]
+    #[arg(long, value_name = "TIME", default_value = "120s", value_parser = duration::parse_or_seconds)]
     timeout: Duration,
     #[command(flatten)]
     production: crate::options::job_variables::JobInputArgs,

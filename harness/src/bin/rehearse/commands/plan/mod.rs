@@ -9,12 +9,12 @@ use std::time::Duration;
 use nomad_harness::failure::Failure;
 use nomad_harness::from::values::read_terraform_output;
 use rehearse_first_boot::BootOptions;
+use rehearse_hcl::duration;
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::secrets::{MASK, RunSecrets};
 use rehearse_plan::aws::AwsCluster;
 use rehearse_plan::lint::{self, LintSeverity};
 use rehearse_plan::lists::quoted;
-use rehearse_scenario::scenario::duration_or_seconds;
 use rehearse_terraform::TerraformConfiguration;
 
 use crate::context::Context;
@@ -49,7 +49,7 @@ pub struct PlanArgs {
     #[arg(long, requires = "run", value_name = "REFERENCE")]
     boot_image: Option<String>,
     /// Timeout for each script, e.g. `30s`.
-    #[arg(long, requires = "run", default_value = "90s", value_name = "TIME", value_parser = duration_or_seconds)]
+    #[arg(long, requires = "run", default_value = "90s", value_name = "TIME", value_parser = duration::parse_or_seconds)]
     timeout: Duration,
     /// Run the user data only once, as cloud-init does. Otherwise it runs twice, and must succeed both
     /// times.

@@ -219,7 +219,7 @@ fn format_files(named: Vec<PathBuf>, check: bool) -> Result<ExitCode, Failure> {
     let mut found_unformatted = false;
     for path in files.into_iter().map(own_file) {
         let shown = path.display().to_string();
-        let text = rehearse_hcl::source::read_text(&path)
+        let text = rehearse_hcl::encoding::read_text(&path)
             .map_err(|error| Failure::input(format!("`{shown}`: {error}")))?;
         let formatted = scenario::format(&shown, &text)
             .map_err(|error| Failure::of_problems(&error.problems, |_| Some(&text)))?;

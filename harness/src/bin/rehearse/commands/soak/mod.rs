@@ -12,6 +12,7 @@ use nomad_harness::failure::Failure;
 use nomad_harness::fleet::FleetRuns;
 use nomad_harness::runs::{self, ReportLock, Reporter, RunOptions, ScenarioRun, repeat_command};
 use rehearse_cluster::engine::EngineKind;
+use rehearse_hcl::duration;
 use rehearse_nomad::escape;
 use rehearse_plan::lists::quoted;
 use rehearse_scenario::runner;
@@ -34,7 +35,7 @@ use crate::signals;
 #[derive(clap::Args)]
 pub struct SoakArgs {
     /// How long to inject faults, e.g. `30m`. The last fault is still healed and checked.
-    #[arg(long = "for", value_name = "TIME", value_parser = scenario::duration, required_unless_present = "shrink")]
+    #[arg(long = "for", value_name = "TIME", value_parser = duration::parse_unsigned, required_unless_present = "shrink")]
     lasting: Option<Duration>,
     /// Seed for the faults and all random choices [default: random, printed].
     #[arg(long)]

@@ -246,7 +246,7 @@ fn find_scenario(result: &Path) -> Result<Failing, Failure> {
 }
 
 fn read_text(path: &Path) -> Result<String, Failure> {
-    std::fs::read_to_string(path)
+    rehearse_hcl::encoding::read_text(path)
         .map_err(|error| Failure::input(format!("cannot read `{}`: {error}", path.display())))
 }
 

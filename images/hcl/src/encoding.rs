@@ -1,0 +1,70 @@
+//! Turns a user's file into text.
+
+use std::io;
+use std::path::Path;
+
+use crate::without_mark;
+
+/// A file has another encoding.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+#[error("line {line} is not UTF-8: save the file as UTF-8")]
+pub struct NotUtf8 {
+    /// The first such line, from 1.
+    pub line: usize,
+}
+
+impl From<NotUtf8> for io::Error {
+    fn from(error: NotUtf8) -> Self {
+        Self::new(io::ErrorKind::InvalidData, error)
+    }
+}
+
+/// Reads a file, and drops its byte order mark.
+///
+/// # Errors
+/// If it cannot be read, or is not UTF-8.
+pub fn read_text(path: &Path) -> io::Result<String> {
+    Ok(decode(&std::fs::read(path)?)?.to_owned())
+}
+
+/// Returns the text of a file's bytes, without a byte order mark.
+///
+/// # Errors
+/// If they are not UTF-8.
+pub fn decode(bytes: &[u8]) -> Result<&str, NotUtf8> {
+    decode_with_mark(bytes).map(without_mark)
+}
+
+/// Like [`decode`], for a caller that reports a byte order mark, because Nomad rejects it in some files.
+///
+/// # Errors
+/// If the bytes are not UTF-8.
+pub fn decode_with_mark(bytes: &[u8]) -> Result<&str, NotUtf8> {
+    let valid = bytes.utf8_chunks().next().map_or("", |chunk| chunk.valid());
+    // No text has a zero, but wider encodings put one beside each letter of ASCII.
+    let text = valid.split_once('\0').map_or(valid, |(before, _)| before);
+    if text.len() < bytes.len() {
+        let line = text.matches('\n').count() + 1;
+        return Err(NotUtf8 { line });
+    }
+    Ok(text)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_byte_order_mark_is_dropped() {
+        assert_eq!(decode("\u{feff}Köln\n".as_bytes()), Ok("Köln\n"));
+        assert_eq!(decode(b""), Ok(""));
+    }
+
+    #[test]
+    fn the_first_line_that_is_not_utf_8_is_named() {
+        assert_eq!(decode(b"a\r\n\n# K\xf6ln\n\xf6"), Err(NotUtf8 { line: 3 }));
+        for wide in [&b"\xff\xfea\0\n\0"[..], b"a\0\n\0", b"\0a\0\n"] {
+            assert_eq!(decode(wide), Err(NotUtf8 { line: 1 }));
+        }
+    }
+}
