@@ -12,7 +12,6 @@ use rehearse_cluster::cluster::StartError;
 use rehearse_cluster::docker::{ConnectError, DockerError};
 use rehearse_cluster::engine::EngineError;
 use rehearse_cluster::engine::companion::CompanionError;
-use rehearse_cluster::local::as_written::AgentSetupError;
 use rehearse_cluster::local::snapshot::SnapshotError;
 use rehearse_cluster::local::{
     ClusterFolderError, ClusterUnreachable, LifecycleError, OpenError, SweepError, UpError,
@@ -296,7 +295,7 @@ impl From<UpError> for Failure {
             | UpError::NameTaken { .. } => Exit::WrongInput,
             UpError::Folder(error) => folder_code(error),
             UpError::Engine(error) => engine_code(error),
-            UpError::Files(AgentSetupError::Companion(error)) => match error {
+            UpError::Companion(error) => match error {
                 CompanionError::Program { source, .. } => engine_code(source),
                 CompanionError::Release { .. } | CompanionError::DownloadForbidden { .. } => {
                     Exit::MachineProblem
@@ -306,13 +305,11 @@ impl From<UpError> for Failure {
                 | CompanionError::NotReady(_) => Exit::NotUp,
                 _ => Exit::WrongInput,
             },
-            UpError::Files(AgentSetupError::Snapshot(SnapshotError::NoAccess(_))) => Exit::NotUp,
-            UpError::Files(AgentSetupError::Snapshot(_) | AgentSetupError::Close(_)) => {
-                Exit::WrongInput
+            UpError::Snapshot(SnapshotError::NoAccess(_)) => Exit::NotUp,
+            UpError::Snapshot(_) | UpError::CloseNetwork(_) => Exit::WrongInput,
+            UpError::Died { .. } | UpError::NotReady { .. } | UpError::RefusedSetting(_) => {
+                Exit::NotUp
             }
-            UpError::Died { .. }
-            | UpError::NotReady { .. }
-            | UpError::Files(AgentSetupError::Refused(_)) => Exit::NotUp,
             UpError::Interrupted { .. } => Exit::Interrupted,
             _ => Exit::MachineProblem,
         };

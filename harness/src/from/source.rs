@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use rehearse_cluster::docker::AgentRuntime;
 use rehearse_cluster::engine::EngineKind;
-use rehearse_cluster::local::as_written::AgentSetupError;
 use rehearse_cluster::local::{ClusterRequest, LocalCluster, UpError, tear_down};
 use rehearse_cluster::process::RuntimeChoice;
 use rehearse_cluster::progress::{ProgressEvent, ProgressReporter};
@@ -327,9 +326,7 @@ impl ExecutedConfiguration {
             Err(UpError::Ports { source, .. }) if !machines.has_started() => {
                 Err(RunFindingKind::Doubt.with(source.to_string()))
             }
-            Err(error @ UpError::Files(AgentSetupError::Companion(_)))
-                if is_consul_unasked && !machines.has_started() =>
-            {
+            Err(error @ UpError::Companion(_)) if is_consul_unasked && !machines.has_started() => {
                 Err(RunFindingKind::Doubt.with(Failure::from(error).one_line()))
             }
             Err(error) => {

@@ -3,7 +3,6 @@
 
 use futures::FutureExt as _;
 use rehearse_cluster::engine::companion::CompanionError;
-use rehearse_cluster::local::as_written::AgentSetupError;
 use rehearse_cluster::local::{ClusterLock, ClusterRequest, LocalCluster, UpError, tear_down};
 use rehearse_nomad::target::Target as _;
 
@@ -100,10 +99,8 @@ impl<'o> ClusterSlot<'o> {
             from.boot.adapt(&mut request);
         }
         let mut created = self.start(&request).await;
-        if let Err(
-            UpError::NoFederation { .. }
-            | UpError::Files(AgentSetupError::Companion(CompanionError::Regions)),
-        ) = created
+        if let Err(UpError::NoFederation { .. } | UpError::Companion(CompanionError::Regions)) =
+            created
             && !size.regions.is_empty()
         {
             request.spec.further_regions.clear();

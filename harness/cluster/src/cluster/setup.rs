@@ -16,7 +16,6 @@ use rehearse_nomad::twin::OriginalCluster;
 use super::{Cluster, StartError};
 use crate::docker::{AgentRuntime, ConnectError};
 use crate::engine::{DEFAULT_VERSION, EngineKind, parse_binary, parse_version};
-use crate::local::as_written::AgentSetupError;
 use crate::local::{ClusterRequest, JobNetwork, LocalCluster, UpError};
 use crate::process::{self, RuntimeChoice};
 use crate::progress::{ProgressEvent, ProgressReporter};
@@ -160,10 +159,10 @@ fn read<T, E: Display>(
 }
 
 fn invalid(name: &'static str, why: impl Display) -> StartError {
-    UpError::Files(AgentSetupError::Variable {
+    UpError::Variable {
         name,
         why: escape::line(&why.to_string()),
-    })
+    }
     .into()
 }
 

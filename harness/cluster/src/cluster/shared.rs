@@ -18,7 +18,6 @@ use sha2::{Digest as _, Sha256};
 
 use super::{Cluster, Error, StartError, TestClusterSetup, Turn};
 use crate::docker::AgentRuntime;
-use crate::local::as_written::AgentSetupError;
 use crate::local::reaper::turn_file;
 use crate::local::{LifecycleError, LocalCluster, StateRoot, UpError, tear_down};
 use crate::progress::ProgressReporter;
@@ -57,7 +56,7 @@ pub(super) async fn take_turn(
 }
 
 fn sharing_failed(error: io::Error) -> UpError {
-    UpError::Files(AgentSetupError::Sharing(error))
+    UpError::Sharing(error)
 }
 
 /// Returns a name that is the same for equal clusters in one run of tests.

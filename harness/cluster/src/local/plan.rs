@@ -323,37 +323,9 @@ pub(super) fn container(
     }
 }
 
-/// Why an agent cannot get what it needs. New causes belong here, because released errors cannot get variants.
+/// Why an agent's files cannot be created.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum AgentSetupError {
-    /// Consul or Vault.
-    #[error(transparent)]
-    Companion(crate::engine::companion::CompanionError),
-    /// Its Consul agent, in a cluster that already runs.
-    #[error(transparent)]
-    Consul(Box<super::UpError>),
-    /// A network that keeps its tasks inside the cluster.
-    #[error(transparent)]
-    Close(super::CloseError),
-    /// A way from this process to its API.
-    #[error(transparent)]
-    Reach(super::ClusterUnreachable),
-    /// The state of another cluster.
-    #[error(transparent)]
-    Snapshot(super::snapshot::SnapshotError),
-    /// The program of this image, for an upgrade in place.
-    #[error("`{0}` has no program `nomad` in /usr/local/bin, /usr/bin or /bin")]
-    NoProgram(String),
-    /// An environment variable that the library reads.
-    #[error("`{name}` is invalid: {why}")]
-    Variable { name: &'static str, why: String },
-    /// Its turn on a cluster that tests share.
-    #[error("cannot share a cluster with other tests")]
-    Sharing(#[source] std::io::Error),
-    /// A configuration that it accepts.
-    #[error(transparent)]
-    Refused(Box<super::own_setting::RefusedSetting>),
     /// Its certificate.
     #[error(transparent)]
     Tls(#[from] TlsError),

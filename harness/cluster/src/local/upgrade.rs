@@ -30,6 +30,12 @@ pub enum UpgradeError {
     /// The image for the upgrade was removed.
     #[error("image `{image}` for the upgrade was removed: `rehearse up` creates it again")]
     NoImage { image: String },
+    /// The image for an upgrade in place lacks Nomad.
+    #[error("`{image}` has no program `nomad` in /usr/local/bin, /usr/bin or /bin")]
+    NoProgram { image: String },
+    /// Its Consul agent did not start again.
+    #[error(transparent)]
+    Consul(Box<super::UpError>),
     /// Its files could not be created.
     #[error(transparent)]
     Files(#[from] AgentSetupError),
@@ -76,10 +82,12 @@ impl LocalCluster {
         let program = &self.program(own.plan.arch, true).await?;
         let files = self.files_for_upgrade(own, program).await?;
         if !program.info.simulated {
-            let nomad = self
-                .read_nomad(agent, program)
-                .await?
-                .ok_or_else(|| AgentSetupError::NoProgram(program.image.clone()))?;
+            let nomad =
+                self.read_nomad(agent, program)
+                    .await?
+                    .ok_or_else(|| UpgradeError::NoProgram {
+                        image: program.image.clone(),
+                    })?;
             let tar = archive::of_files(0, 0o755, [(NOMAD, &nomad[..])]);
             self.docker.upload(&own.container, tar).await?;
         }
@@ -202,7 +210,7 @@ impl LocalCluster {
         }
         self.wait_until_closed(agent, &mut container);
         self.share_with_consul(agent, &mut container)?;
-        // In a cluster of an earlier release, the built-in program does not know how.
+        // Without this label, the cluster's built-in program cannot hold an agent.
         let could_hold = container.labels.remove(labels::CAN_HOLD).is_some();
         if could_hold && program.tools {
             hold::enable(&mut container);
@@ -213,12 +221,11 @@ impl LocalCluster {
         self.connect_to_companions(&id).await?;
         self.create_consul(common, agent, None)
             .await
-            .map_err(|error| AgentSetupError::Consul(error.into()))?;
+            .map_err(|error| UpgradeError::Consul(error.into()))?;
         self.start_container(agent).await?;
-        Ok(self
-            .start_new_consul(agent, &().into())
+        self.start_new_consul(agent, &().into())
             .await
-            .map_err(|error| AgentSetupError::Consul(error.into()))?)
+            .map_err(|error| UpgradeError::Consul(error.into()))
     }
 
     /// Returns the version that agents can be upgraded to.

@@ -33,7 +33,6 @@ use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
 use rehearse_cluster::engine::companion::CompanionError;
-use rehearse_cluster::local::as_written::AgentSetupError;
 use rehearse_cluster::local::{ClusterRecord, UpError};
 use rehearse_hcl::source::Site;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
@@ -227,12 +226,12 @@ impl ConfigurationBoot {
                 ec2_answers: told,
                 logs: self.logs.get().cloned().unwrap_or_default(),
             }),
-            UpError::Files(AgentSetupError::Companion(CompanionError::Ended {
-                name, log, ..
-            })) => BootSymptom::ConsulEnded {
-                name: name.to_string(),
-                log,
-            },
+            UpError::Companion(CompanionError::Ended { name, log, .. }) => {
+                BootSymptom::ConsulEnded {
+                    name: name.to_string(),
+                    log,
+                }
+            }
             error => return Err(error),
         };
         let adoption = record.spec.adoption.as_ref();

@@ -14,11 +14,12 @@ use crate::engine::EngineError;
 use crate::engine::companion::CompanionError;
 use crate::local::conditions::NotReadyError;
 use crate::local::folder::ClusterFolderError;
+use crate::local::own_setting::RefusedSetting;
 use crate::local::plan::AgentSetupError;
 use crate::local::snapshot::SnapshotError;
 use crate::local::sweep::SweepError;
 use crate::local::tool::ToolError;
-use crate::local::{CloseError, lifecycle};
+use crate::local::{CloseError, ClusterUnreachable, lifecycle};
 use crate::log_excerpt::{last_text, log_text};
 
 /// Why a cluster did not come up.
@@ -77,9 +78,30 @@ pub enum UpError {
     /// Certificates could not be created.
     #[error(transparent)]
     Tls(#[from] TlsError),
-    /// An agent's files could not be created, or its Consul, Vault or snapshot is not usable.
+    /// An agent's files could not be created.
     #[error(transparent)]
     Files(#[from] AgentSetupError),
+    /// An agent rejects one of the user's settings.
+    #[error(transparent)]
+    RefusedSetting(Box<RefusedSetting>),
+    /// Consul or Vault is not usable.
+    #[error(transparent)]
+    Companion(#[from] CompanionError),
+    /// The state of another cluster cannot be restored.
+    #[error(transparent)]
+    Snapshot(#[from] SnapshotError),
+    /// The network cannot keep the tasks inside the cluster.
+    #[error(transparent)]
+    CloseNetwork(#[from] CloseError),
+    /// There is no way from this process to the agents' API.
+    #[error(transparent)]
+    Unreachable(ClusterUnreachable),
+    /// An environment variable that the library reads is invalid.
+    #[error("`{name}` is invalid: {why}")]
+    Variable { name: &'static str, why: String },
+    /// A test cannot get its turn on a cluster that tests share.
+    #[error("cannot share a cluster with other tests")]
+    Sharing(#[source] std::io::Error),
     /// A client of the HTTP API could not be created.
     #[error(transparent)]
     Api(#[from] ApiError),
@@ -147,24 +169,6 @@ pub enum UpError {
     Interrupted { cluster: String },
 }
 
-impl From<CloseError> for UpError {
-    fn from(error: CloseError) -> Self {
-        Self::Files(AgentSetupError::Close(error))
-    }
-}
-
-impl From<CompanionError> for UpError {
-    fn from(error: CompanionError) -> Self {
-        Self::Files(AgentSetupError::Companion(error))
-    }
-}
-
-impl From<SnapshotError> for UpError {
-    fn from(error: SnapshotError) -> Self {
-        Self::Files(AgentSetupError::Snapshot(error))
-    }
-}
-
 impl UpError {
     /// Returns the command that fixes it.
     pub fn hint(&self) -> Option<String> {
@@ -176,11 +180,11 @@ impl UpError {
             Self::Broken { name, .. } => Some(lifecycle::recreate_hint(name)),
             Self::Folder(error) => error.hint(),
             Self::Engine(error) => error.hint(),
-            Self::Files(AgentSetupError::Companion(error)) => error.hint(),
-            Self::Files(AgentSetupError::Close(error)) => error.hint(),
-            Self::Files(AgentSetupError::Reach(error)) => Some(error.hint()),
-            Self::Files(AgentSetupError::Refused(error)) => Some(error.hint()),
-            Self::Files(AgentSetupError::Snapshot(_)) => Some("--nomad-version VERSION    # or --nomad-binary PATH: what your servers run".to_owned()),
+            Self::Companion(error) => error.hint(),
+            Self::CloseNetwork(error) => error.hint(),
+            Self::Unreachable(error) => Some(error.hint()),
+            Self::RefusedSetting(error) => Some(error.hint()),
+            Self::Snapshot(_) => Some("--nomad-version VERSION    # or --nomad-binary PATH: what your servers run".to_owned()),
             Self::Emulation { hint, .. } => hint.clone(),
             Self::NoFederation { .. } => Some(
                 "rehearse up --region REGION    # or --engine binary, release, image".to_owned(),

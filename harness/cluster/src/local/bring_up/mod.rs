@@ -27,7 +27,7 @@ use tokio::sync::{Notify, OnceCell};
 use super::as_written::{self, AdoptedMachines};
 use super::companions::CompanionRequest;
 use super::folder::{ClusterFolder, ClusterRecord, StateRoot};
-use super::plan::{AgentSetupError, Common};
+use super::plan::Common;
 use super::reaper;
 use super::snapshot::{Snapshot, SnapshotError};
 use super::{CloseError, ClusterRequest, ClusterRoute, LocalCluster, RelayContainer};
@@ -231,7 +231,7 @@ impl Attempt<'_> {
         let outcome = tokio::select! {
             biased;
             error = Box::pin(reach.failure(self.docker.as_ref(), &planned.record)) => {
-                return Err(AgentSetupError::Reach(error).into());
+                return Err(UpError::Unreachable(error));
             }
             outcome = Box::pin(self.make_and_wait(&planned, &reach)) => outcome,
             Some(death) = ends.next() => Err(self.died(&planned.record, &death).await),

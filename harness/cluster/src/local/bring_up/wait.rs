@@ -15,7 +15,6 @@ use crate::local::LocalCluster;
 use crate::local::conditions::{self, NotReadyError, RegionConditions};
 use crate::local::folder::ClusterRecord;
 use crate::local::own_setting::RefusedSetting;
-use crate::local::plan::AgentSetupError;
 use crate::local::tool::{last_lines, log_end};
 use crate::log_excerpt::secrets_in_settings;
 
@@ -162,7 +161,7 @@ impl Attempt<'_> {
             && let Some(refused) =
                 RefusedSetting::find(self.docker.as_ref(), record, known, Vec::new()).await
         {
-            return AgentSetupError::Refused(refused.into()).into();
+            return UpError::RefusedSetting(refused.into());
         }
         UpError::Died {
             cluster: self.spec.name.clone(),
