@@ -26,6 +26,7 @@ pub struct Environment {
     pub docker_context: Option<String>,
     /// Whether `$DOCKER_TLS_VERIFY` is set.
     pub docker_tls: bool,
+    pub docker_cert_path: Option<PathBuf>,
     pub docker_config: Option<PathBuf>,
     pub docker_auth_config: Option<DockerAuthConfig>,
     /// `$NOMAD_LICENSE_PATH`: the file with a licence for Nomad Enterprise.
@@ -38,11 +39,6 @@ pub struct Environment {
 
 /// The variable with the path of the Docker daemon's socket on the daemon's own host.
 pub const DOCKER_SOCKET: &str = "REHEARSE_DOCKER_SOCKET";
-
-/// Returns `$DOCKER_CERT_PATH`, for which [`Environment`] cannot get a field either.
-pub fn docker_cert_path() -> Option<PathBuf> {
-    path_variable("DOCKER_CERT_PATH")
-}
 
 /// `$DOCKER_AUTH_CONFIG`: logins for registries, in the format of Docker's `config.json`.
 #[derive(Clone)]
@@ -171,6 +167,7 @@ impl Environment {
             docker_host: text_variable("DOCKER_HOST"),
             docker_context: text_variable("DOCKER_CONTEXT"),
             docker_tls: text_variable("DOCKER_TLS_VERIFY").is_some(),
+            docker_cert_path: path_variable("DOCKER_CERT_PATH"),
             github_actions: text_variable("GITHUB_ACTIONS").is_some(),
             license_path: path_variable("NOMAD_LICENSE_PATH"),
             docker_auth_config: text_variable("DOCKER_AUTH_CONFIG").map(DockerAuthConfig),

@@ -200,9 +200,9 @@ fn stopped_by_others(
     found: &[(AgentName, MachineChange)],
 ) -> Vec<String> {
     let (entries, mut sentences) = (machines.unhealed(), Vec::new());
-    for seen in &attached.discovery.seen {
-        let (agent, id) = (&seen.agent.name, &seen.agent.instance_id);
-        let is_stopped = seen.instance.as_ref().is_some_and(|machine| {
+    for listed in &attached.discovery.machines {
+        let (agent, id) = (&listed.agent.name, &listed.agent.instance_id);
+        let is_stopped = listed.instance.as_ref().is_some_and(|machine| {
             matches!(
                 machine.state,
                 InstanceState::Stopping | InstanceState::Stopped

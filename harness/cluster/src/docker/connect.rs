@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use bollard::API_DEFAULT_VERSION;
-use rehearse_nomad::environment::{Environment, docker_cert_path};
+use rehearse_nomad::environment::Environment;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 use tokio::net::UnixStream;
@@ -255,7 +255,10 @@ fn first_line(reply: &str) -> String {
 /// Returns the engine's address.
 pub(crate) fn daemon_address(environment: &Environment) -> Result<DaemonAddress, ConnectError> {
     if let Some(host) = &environment.docker_host {
-        let folder = docker_cert_path().or_else(|| environment.docker_config.clone());
+        let folder = environment
+            .docker_cert_path
+            .clone()
+            .or_else(|| environment.docker_config.clone());
         return Ok(DaemonAddress {
             url: host.clone(),
             certificates: environment.docker_tls.then(|| folder.unwrap_or_default()),

@@ -22,7 +22,7 @@ pub(crate) struct LiveAgents {
     pub(super) agents: Vec<LiveAgentInfo>,
     /// The nodes that are never touched, each with the reason.
     pub(super) left_out: Vec<String>,
-    /// Also has the machines that are left out. Earlier releases did not store it.
+    /// Also has the machines that are left out. A stored record may lack it.
     #[serde(default)]
     pub(super) names: Names,
     /// The servers and nodes that are down. Their machines keep their names.

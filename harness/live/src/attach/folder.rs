@@ -26,7 +26,7 @@ pub(super) struct Record {
     pub(super) namespace: String,
     /// The IDs of the machines that the last dry run listed.
     listed: Option<BTreeSet<String>>,
-    /// The names that it gave them. Earlier releases did not store these.
+    /// The names that it gave them. A stored record may lack them.
     #[serde(default)]
     listed_names: Names,
 }

@@ -47,13 +47,12 @@ impl AwsClient {
         let read = async {
             for names in Vec::from_iter(groups).chunks(GROUPS_MAX) {
                 let wanted = numbered("AutoScalingGroupNames.member", names.iter().copied());
-                let (service, action) =
-                    ((Service::Ec2, "autoscaling"), "DescribeAutoScalingGroups");
+                let action = "DescribeAutoScalingGroups";
                 let mut next = Vec::new();
                 loop {
                     let parameters = [&wanted[..], &next].concat();
                     let xml = self
-                        .query(service, "2011-01-01", action, &parameters)
+                        .query(Service::AutoScaling, "2011-01-01", action, &parameters)
                         .await
                         .ok();
                     let token = xml.as_deref().and_then(next_token);

@@ -37,6 +37,8 @@ use wire::{AwsResponse, Wire};
 /// A service of AWS.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Service {
+    /// Groups of machines.
+    AutoScaling,
     /// Machines.
     Ec2,
     /// Commands on machines.
@@ -49,6 +51,7 @@ impl Service {
     /// Returns its name in addresses and signatures.
     pub fn word(self) -> &'static str {
         match self {
+            Self::AutoScaling => "autoscaling",
             Self::Ec2 => "ec2",
             Self::Ssm => "ssm",
             Self::Sts => "sts",
@@ -142,10 +145,7 @@ impl AwsClient {
 
     /// Returns the address of a service.
     pub fn endpoint(&self, service: Service) -> String {
-        self.endpoint_of(service.word())
-    }
-
-    fn endpoint_of(&self, word: &str) -> String {
+        let word = service.word();
         let given = self.environment.endpoints.get(word);
         let given = given.or(self.environment.endpoint.as_ref());
         let given = given.or_else(|| self.configured.get(word));
@@ -167,16 +167,14 @@ impl AwsClient {
     }
 
     async fn ec2(&self, action: &str, parameters: &[(String, String)]) -> Result<String, AwsError> {
-        let service = (Service::Ec2, "ec2");
-        self.query(service, "2016-11-15", action, parameters).await
+        self.query(Service::Ec2, "2016-11-15", action, parameters)
+            .await
     }
 
-    /// Calls a service with the Query protocol (EC2, STS), and returns the XML reply.
-    ///
-    /// [`Service`] is released and cannot grow, so a part of EC2 that has its own address comes with its own name.
+    /// Calls a service with the Query protocol (all but SSM), and returns the XML reply.
     async fn query(
         &self,
-        service: (Service, &str),
+        service: Service,
         version: &str,
         action: &str,
         parameters: &[(String, String)],
@@ -205,7 +203,7 @@ impl AwsClient {
             ("x-amz-target", format!("AmazonSSM.{action}")),
         ];
         let text = self
-            .call((Service::Ssm, "ssm"), action, &headers, &body.to_string())
+            .call(Service::Ssm, action, &headers, &body.to_string())
             .await?;
         serde_json::from_str(&text).map_err(|error| AwsError::unreadable(action, error))
     }
@@ -213,12 +211,12 @@ impl AwsClient {
     /// Signs and sends a request until there is a final answer.
     async fn call(
         &self,
-        (service, name): (Service, &str),
+        service: Service,
         action: &str,
         headers: &[(&'static str, String)],
         body: &str,
     ) -> Result<String, AwsError> {
-        let endpoint = self.endpoint_of(name);
+        let endpoint = self.endpoint(service);
         let mut pause = self.patience.pause;
         let mut tries = 0;
         let mut renewed = false;
@@ -227,7 +225,14 @@ impl AwsClient {
             let credentials = self.credentials().await?;
             let answered = self
                 .wire
-                .post(&endpoint, name, &self.region, &credentials, headers, body)
+                .post(
+                    &endpoint,
+                    service.word(),
+                    &self.region,
+                    &credentials,
+                    headers,
+                    body,
+                )
                 .await;
             let error = match answered {
                 Ok(AwsResponse { status, text }) if (200..300).contains(&status) => {

@@ -12,7 +12,7 @@ use crate::aws::{AwsClient, AwsError, Ec2Instance};
 
 /// An agent and its machine.
 #[derive(Clone, Debug)]
-pub struct Seen {
+pub struct AgentMachine {
     /// The agent in the outputs.
     pub agent: AttachedAgent,
     /// The machine; `None` if AWS has none with this ID.
@@ -30,7 +30,7 @@ pub struct MachineDiscovery {
     /// The identity that is used.
     pub caller: String,
     /// All agents.
-    pub seen: Vec<Seen>,
+    pub machines: Vec<AgentMachine>,
     /// The machines that Systems Manager can reach, or why this is unknown.
     pub reached: Result<BTreeSet<String>, String>,
 }
@@ -78,14 +78,14 @@ pub async fn discover(
             Err(error) => return Err(error),
         }
     }
-    let (mut seen, mut ids) = (Vec::new(), Vec::new());
+    let (mut machines, mut ids) = (Vec::new(), Vec::new());
     for agent in &attachment.agents {
         let instance = found.remove(&agent.instance_id);
         let refusal = match &instance {
             None => Some(format!("AWS has no `{}`", agent.instance_id)),
             Some(instance) => mismatch(instance, attachment),
         };
-        seen.push(Seen {
+        machines.push(AgentMachine {
             agent: agent.clone(),
             instance,
             refusal,
@@ -99,7 +99,7 @@ pub async fn discover(
     Ok(MachineDiscovery {
         account: caller.account,
         caller: caller.arn,
-        seen,
+        machines,
         reached,
     })
 }
@@ -162,22 +162,31 @@ pub(crate) fn mismatch(
 impl MachineDiscovery {
     /// Returns the reasons why machines must not be changed.
     pub fn refusals(&self) -> Vec<String> {
-        self.seen
+        self.machines
             .iter()
-            .filter_map(|seen| self.refusal(&seen.agent.name))
+            .filter_map(|machine| self.refusal(&machine.agent.name))
             .collect()
     }
 
     /// Returns why the machine of an agent must not be changed, if there is a reason.
     pub fn refusal(&self, agent: &AgentName) -> Option<String> {
-        let seen = self.seen.iter().find(|seen| seen.agent.name == *agent)?;
-        Some(format!("`{agent}`: {}", seen.refusal.as_ref()?))
+        let machine = self
+            .machines
+            .iter()
+            .find(|machine| machine.agent.name == *agent)?;
+        Some(format!("`{agent}`: {}", machine.refusal.as_ref()?))
     }
 
     /// Returns the machine of an agent, if it may be changed.
     pub fn instance(&self, agent: &AgentName) -> Option<&Ec2Instance> {
-        let seen = self.seen.iter().find(|seen| seen.agent.name == *agent)?;
-        seen.instance.as_ref().filter(|_| seen.refusal.is_none())
+        let machine = self
+            .machines
+            .iter()
+            .find(|machine| machine.agent.name == *agent)?;
+        machine
+            .instance
+            .as_ref()
+            .filter(|_| machine.refusal.is_none())
     }
 
     /// Returns why Systems Manager cannot be used here; `None` if it can reach all machines.
@@ -188,10 +197,10 @@ impl MachineDiscovery {
             )),
             Ok(reached) => {
                 let missing = self
-                    .seen
+                    .machines
                     .iter()
-                    .filter(|seen| !reached.contains(&seen.agent.instance_id))
-                    .map(|seen| format!("`{}`", seen.agent.name));
+                    .filter(|machine| !reached.contains(&machine.agent.instance_id))
+                    .map(|machine| format!("`{}`", machine.agent.name));
                 let missing: Vec<String> = missing.collect();
                 let all = missing.join(", ");
                 (!missing.is_empty()).then(|| format!("Systems Manager cannot reach {all}"))
@@ -244,20 +253,20 @@ impl MachineDiscovery {
 
     /// Returns the rows of a table.
     pub fn rows(&self) -> Vec<Row> {
-        self.seen.iter().map(row).collect()
+        self.machines.iter().map(row).collect()
     }
 }
 
-fn row(seen: &Seen) -> Row {
-    let instance = seen.instance.as_ref();
+fn row(machine: &AgentMachine) -> Row {
+    let instance = machine.instance.as_ref();
     let public_ip = instance.and_then(|instance| instance.public_ip);
     Row {
-        agent: seen.agent.name.to_string(),
-        instance_id: seen.agent.instance_id.clone(),
+        agent: machine.agent.name.to_string(),
+        instance_id: machine.agent.instance_id.clone(),
         state: instance.map_or("-".to_owned(), |instance| instance.state.to_string()),
-        private_ip: seen.agent.private_ip.to_string(),
+        private_ip: machine.agent.private_ip.to_string(),
         public_ip: public_ip.map_or("-".to_owned(), |ip| ip.to_string()),
-        touch: match &seen.refusal {
+        touch: match &machine.refusal {
             None => "may be touched".to_owned(),
             Some(why) => format!("refused: {why}"),
         },

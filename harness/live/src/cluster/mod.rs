@@ -38,7 +38,7 @@ use crate::attach::NomadCluster;
 use crate::aws::{AwsError, Ec2Instance, InstanceState};
 
 pub use attachment::{ApiCredentialFiles, AttachedAgent, AttachmentError, AwsClusterDescription};
-pub use discovery::{MachineDiscovery, Refused, Row, Seen, discover};
+pub use discovery::{AgentMachine, MachineDiscovery, Refused, Row, discover};
 pub use journal::{MachineChange, MachineJournal, MachineJournalEntry};
 pub(crate) use machines::ScriptTransport;
 pub use machines::{AwsTimeouts, LiveMachines, MachineError};

@@ -13,7 +13,7 @@ use rehearse_nomad::spec::AgentName;
 use super::{AwsTimeouts, LiveMachines, MachineError};
 use crate::attach::{Ssh, SshHost};
 use crate::aws::{AwsClient, Ec2Instance, InstanceState, SsmInvocation};
-use crate::cluster::{MachineDiscovery, Seen};
+use crate::cluster::{AgentMachine, MachineDiscovery};
 
 /// The limit of AWS for the machines of one command.
 const MACHINES_PER_COMMAND: usize = 50;
@@ -40,26 +40,25 @@ impl ScriptTransport {
         };
         let reached = discovery.reached.clone().unwrap_or_default();
         let others = discovery
-            .seen
+            .machines
             .iter()
-            .filter(|seen| !reached.contains(&seen.agent.instance_id));
-        let logins =
-            others.clone().map(
-                async |Seen { agent, .. }| match discovery.instance(&agent.name) {
-                    Some(machine) if machine.state == InstanceState::Running => {
-                        let login = ssh.login(&SshHost::of(machine)).await;
-                        let login = login
-                            .map_err(|error| format!("`ssh` to `{}` fails: {error}", agent.name))?;
-                        Ok((machine.id.clone(), login))
-                    }
-                    _ => Err(format!("`ssh` was not tried on `{}`", agent.name)),
-                },
-            );
-        for (login, seen) in join_all(logins).await.into_iter().zip(others) {
+            .filter(|machine| !reached.contains(&machine.agent.instance_id));
+        let logins = others.clone().map(async |AgentMachine { agent, .. }| {
+            match discovery.instance(&agent.name) {
+                Some(machine) if machine.state == InstanceState::Running => {
+                    let login = ssh.login(&SshHost::of(machine)).await;
+                    let login = login
+                        .map_err(|error| format!("`ssh` to `{}` fails: {error}", agent.name))?;
+                    Ok((machine.id.clone(), login))
+                }
+                _ => Err(format!("`ssh` was not tried on `{}`", agent.name)),
+            }
+        });
+        for (login, machine) in join_all(logins).await.into_iter().zip(others) {
             match login {
                 Ok((id, login)) => {
                     shell.ssh.insert(id, ssh.clone());
-                    let mut agents = discovery.seen.iter().map(|seen| &seen.agent);
+                    let mut agents = discovery.machines.iter().map(|machine| &machine.agent);
                     if let Some(agent) =
                         agents.find(|agent| Some(agent.private_ip) == login.comes_from)
                     {
@@ -69,7 +68,7 @@ impl ScriptTransport {
                 Err(why) => {
                     shell
                         .unreached
-                        .insert(seen.agent.name.clone(), format!("{without_ssm}; {why}"));
+                        .insert(machine.agent.name.clone(), format!("{without_ssm}; {why}"));
                 }
             }
         }
