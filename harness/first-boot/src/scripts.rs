@@ -210,14 +210,15 @@ pub(super) fn unread_part(user_data: &str) -> Option<String> {
     parts(user_data)
         .into_iter()
         .find_map(|(part, _)| match part {
-            UserDataPart::Unread(what) => Some(what),
+            UserDataPart::Unread(part) => Some(part.to_string()),
             _ => None,
         })
 }
 
 /// Returns the parts of user data that are not run, with the reason.
 pub(super) fn unsupported(user_data: &str) -> Vec<String> {
-    rehearse_plan::aws::parts::read(user_data).1
+    let (_, unread) = rehearse_plan::aws::parts::read(user_data);
+    unread.iter().map(ToString::to_string).collect()
 }
 
 /// Returns why no part of user data can be run; `None` if at least one can.

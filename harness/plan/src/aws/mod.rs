@@ -70,9 +70,10 @@ pub(crate) use self::user_data::script::{edits, written_files};
 pub use self::user_data::services::{config_options, config_paths};
 pub use self::user_data::steps::{CloudInitScript, steps};
 pub use self::user_data::unit::SystemdUnit;
+pub use self::user_data::unread::UnreadPart;
 pub use self::user_data::words::words_of;
 pub use self::user_data::{cloud_config, parts};
-pub(crate) use self::user_data::{jinja, services};
+pub(crate) use self::user_data::services;
 
 /// The cluster of a configuration.
 #[derive(Clone, Debug, Serialize)]

@@ -274,7 +274,7 @@ fn user_data(machine: &PlannedMachine) -> String {
         more.push_str(&format!("; writes {}", files.join(", ")));
     }
     if !data.unread.is_empty() {
-        more.push_str(&format!("; not read: {}", data.unread.join(", ")));
+        more.push_str(&format!("; not read: {}", joined(&data.unread, ", ")));
     }
     format!("{size} bytes, {state}{more}")
 }

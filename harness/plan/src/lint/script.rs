@@ -8,7 +8,7 @@ use rehearse_shell::{BashSyntaxCheck, OnFailure, Pipeline, SHELLS, ShellCommand,
 
 use super::subject::{Subject, per_machine, per_place};
 use super::{Hit, LintImpact, LintSeverity, Rule, commands};
-use crate::aws::{PlannedMachine, TextOrigins, jinja, parts};
+use crate::aws::{PlannedMachine, TextOrigins, UnreadPart, parts};
 
 /// AWS's limit in bytes, before base64 (EC2 User Guide, "Instance user data").
 const USER_DATA_BYTES_MAX: usize = 16 * 1024;
@@ -255,8 +255,8 @@ fn syntax_error(machine: &PlannedMachine) -> Option<(usize, String)> {
 }
 
 fn unreadable(machine: &PlannedMachine) -> Option<String> {
-    if machine.user_data.unread.contains(&jinja::too_long()) {
-        return Some(format!("cannot read {}", jinja::too_long()));
+    if machine.user_data.unread.contains(&UnreadPart::LongTemplate) {
+        return Some(format!("cannot read {}", UnreadPart::LongTemplate));
     }
     let scripts = commands::scripts(&machine.user_data);
     let (line, mistake) = scripts.iter().find_map(|script| script.mistake.clone())?;

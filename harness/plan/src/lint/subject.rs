@@ -12,7 +12,7 @@ use rehearse_terraform::{Resource, TerraformConfiguration};
 use semver::Version;
 
 use super::{Hit, commands, jobs};
-use crate::aws::{AwsCluster, PackerImage, PackerTemplates, PlannedMachine, parts};
+use crate::aws::{AwsCluster, PackerImage, PackerTemplates, PlannedMachine, UnreadPart};
 use crate::job_check::{self, JobFileToCheck};
 use crate::lists::quoted;
 
@@ -325,10 +325,7 @@ pub(super) fn is_never_written(machine: &PlannedMachine, path: &str) -> bool {
     if data.run.is_none() || machine.agent.executed {
         return false;
     }
-    let unread_is_harmless = data
-        .unread
-        .iter()
-        .all(|what| parts::is_about_accounts(what));
+    let unread_is_harmless = data.unread.iter().all(UnreadPart::is_about_accounts);
     if !path.starts_with('/') || is_filled_in(machine, path) || !unread_is_harmless {
         return false;
     }

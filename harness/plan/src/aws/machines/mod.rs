@@ -28,6 +28,7 @@ use super::network::subnets::PossibleSubnet;
 use super::roles::enabled_role;
 use super::user_data::agent_files::MergedAgentConfig;
 use super::user_data::script::WrittenFile;
+use super::user_data::unread::UnreadPart;
 
 pub(crate) use self::resources::{
     creates_machines, is_module_or_machine, machines, region, region_of_provider,
@@ -173,8 +174,8 @@ pub struct UserData {
     pub is_refused: bool,
     /// Files that it writes, as far as that can be determined.
     pub files: Vec<WrittenFile>,
-    /// Parts that are not supported, e.g. ``a key of `#cloud-config` ``.
-    pub unread: Vec<String>,
+    /// Parts that are not supported.
+    pub unread: Vec<UnreadPart>,
     /// Where it is set.
     pub site: Site,
 }

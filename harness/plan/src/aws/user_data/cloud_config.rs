@@ -2,10 +2,11 @@
 //! are listed, because they may matter.
 
 use std::collections::BTreeMap;
+use std::fmt;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use serde::Serialize;
+use serde::{Serialize, Serializer};
 
 use super::accounts;
 use super::script::WrittenFile;
@@ -25,17 +26,14 @@ pub struct CloudConfig {
     pub commands: Vec<String>,
     /// Keys that are not supported here.
     pub unread: Vec<String>,
-    /// Lists of commands that cloud-init rejects, and why. None of their commands runs.
-    pub refused: Vec<String>,
+    /// Lists of commands that cloud-init rejects. None of their commands runs.
+    pub refused: Vec<RefusedList>,
     /// Line of each command in `early`, from 1.
     #[serde(skip)]
     pub early_lines: Vec<usize>,
     /// Line of each command in `commands`, from 1.
     #[serde(skip)]
     pub command_lines: Vec<usize>,
-    /// Line of the entry for which a list is rejected, by its key.
-    #[serde(skip)]
-    pub(crate) refused_lines: BTreeMap<String, usize>,
     /// The keys of its lists, with their lines. A later part may replace them.
     #[serde(skip)]
     pub(crate) lists: BTreeMap<String, usize>,
@@ -45,6 +43,36 @@ pub struct CloudConfig {
     /// How it is merged with earlier parts (`merge_how`).
     #[serde(skip)]
     pub(crate) merge: Option<Merge>,
+}
+
+/// A list of commands that cloud-init rejects.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RefusedList {
+    /// `bootcmd` or `runcmd`.
+    pub(super) key: String,
+    reason: String,
+    /// Line of the wrong entry, from 1.
+    pub(super) line: usize,
+}
+
+impl RefusedList {
+    /// Returns the command that fails in its place.
+    pub(super) fn command(&self) -> String {
+        let message = shell_quote(&format!("{REFUSAL}{self}"));
+        format!("echo {message} >&2; exit 1")
+    }
+}
+
+impl fmt::Display for RefusedList {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "`{}`: {}", self.key, self.reason)
+    }
+}
+
+impl Serialize for RefusedList {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(self)
+    }
 }
 
 /// What happens if two parts contain the same list.
@@ -158,10 +186,11 @@ pub fn read(text: &str) -> Result<CloudConfig, String> {
                     (config.commands, config.command_lines) = (commands, lines);
                 }
                 Ok((commands, lines)) => (config.early, config.early_lines) = (commands, lines),
-                Err((line, why)) => {
-                    config.refused.push(about_list(key) + &why);
-                    config.refused_lines.insert(key.clone(), line);
-                }
+                Err((line, reason)) => config.refused.push(RefusedList {
+                    key: key.clone(),
+                    reason,
+                    line,
+                }),
             },
             "packages" => config.packages = packages(value),
             "merge_how" | "merge_type" => config.merge = Merge::from_node(value),
@@ -318,20 +347,9 @@ pub(crate) fn shell_quote(word: &str) -> String {
     }
 }
 
-/// Returns the start of an entry of [`CloudConfig::refused`], which is released as a list of texts.
-fn about_list(key: &str) -> String {
-    format!("`{key}`: ")
-}
-
 pub(super) fn install_command(packages: &[String]) -> String {
     let names = packages.iter().map(|name| shell_quote(name));
     format!("apt-get install -y {}", joined(names, " "))
-}
-
-/// Returns the command that fails in place of a list that cloud-init rejects.
-pub(super) fn refusing_command(why: &str) -> String {
-    let message = shell_quote(&format!("{REFUSAL}{why}"));
-    format!("echo {message} >&2; exit 1")
 }
 
 const REFUSAL: &str = "cloud-init does not run ";
@@ -345,12 +363,6 @@ pub fn refusal_in(command: &str) -> Option<String> {
 }
 
 impl CloudConfig {
-    /// Returns why cloud-init rejects the list of commands `key`, if it does.
-    pub(crate) fn refusal_of(&self, key: &str) -> Option<&String> {
-        let start = about_list(key);
-        self.refused.iter().find(|why| why.starts_with(&start))
-    }
-
     /// Removes a list, because another part replaces it. Returns whether it contained anything.
     pub(crate) fn drop_list(&mut self, key: &str) -> bool {
         self.lists.remove(key);
@@ -395,9 +407,7 @@ impl CloudConfig {
             lines.extend(file.lines());
         }
         lines.extend_from_slice(&self.commands);
-        for why in &self.refused {
-            lines.push(refusing_command(why));
-        }
+        lines.extend(self.refused.iter().map(RefusedList::command));
         lines.join("\n") + "\n"
     }
 
@@ -539,13 +549,13 @@ mod tests {
             (" ls", "`runcmd`: expected a list of commands"),
         ] {
             let config = read(&format!("#cloud-config\nruncmd:{list}\n")).unwrap();
-            assert_eq!(config.refused, [reason]);
+            assert_eq!(joined(&config.refused, "; "), reason);
             assert_eq!(config.commands, [""; 0]);
             let script = config.script();
             assert!(script.ends_with(" >&2; exit 1\n"), "{script}");
         }
         let config = read("#cloud-config\nruncmd:\n  - \"false\"\n  -\nbootcmd:\n").unwrap();
-        assert_eq!(config.refused, [""; 0]);
+        assert_eq!(config.refused, []);
         assert!(
             config.script().ends_with("\nfalse\n"),
             "its end is the script's"

@@ -15,7 +15,7 @@ use super::yaml::SyntaxError;
 /// How many instructions a template may execute.
 const FUEL: u64 = 1_000_000;
 /// The parser limits nesting, but not chains such as `a + b + ...` or of `elif`, and needs stack for each link.
-const OPERATORS_MAX: usize = 2000;
+pub(super) const OPERATORS_MAX: usize = 2000;
 const STACK_BYTES: usize = 128 << 20;
 
 /// Variables that come from the metadata service, with their paths there.
@@ -44,11 +44,6 @@ fn environment<'a>() -> Environment<'a> {
         minijinja::escape_formatter(output, state, value)
     });
     environment
-}
-
-/// Describes a template for which [`is_too_long`] holds.
-pub(crate) fn too_long() -> String {
-    format!("a Jinja template with more than {OPERATORS_MAX} operators and branches")
 }
 
 /// Counts from everything that may begin a tag, so that no comment or `raw` block can hide one.
@@ -179,6 +174,7 @@ fn insert(tree: &mut Map<String, Json>, path: &str, text: &str) {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::aws::user_data::unread::UnreadPart;
 
     const HEADER: &str = "## template: jinja\n#!/bin/sh\n";
 
@@ -244,7 +240,11 @@ mod tests {
             );
             let long = chain(10_000);
             assert!(rendered(&long) == long, "{link}");
-            assert_eq!(crate::aws::parts::read(&long).1, [too_long()], "{link}");
+            assert_eq!(
+                crate::aws::parts::read(&long).1,
+                [UnreadPart::LongTemplate],
+                "{link}"
+            );
         }
     }
 

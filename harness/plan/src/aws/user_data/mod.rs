@@ -17,6 +17,7 @@ pub(super) mod script;
 pub(crate) mod services;
 pub(super) mod steps;
 pub(super) mod unit;
+pub(crate) mod unread;
 pub(super) mod words;
 pub(super) mod yaml;
 

@@ -9,27 +9,30 @@ use super::cloud_config::{self, CloudConfig, Merge};
 use super::mime::{self, Body, Message};
 use super::replaced::{drop_replaced_scripts, merge_lists};
 use super::script::{WrittenFile, edits, files_and_commands};
+use super::unread::UnreadPart;
 use super::words::words_of;
 use super::{jinja, yaml};
 
 /// One part of a machine's user data, by what cloud-init does with it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-#[allow(
-    clippy::large_enum_variant,
-    reason = "users match its released variants"
-)]
 pub enum UserDataPart {
     /// Runs at the first boot.
     Script(String),
     /// Runs at every boot, before everything else (`#cloud-boothook`).
     Hook(String),
     /// Applied at the first boot.
-    CloudConfig(CloudConfig),
-    /// Not supported here. Contains a description and the reason.
-    Unread(String),
+    CloudConfig(Box<CloudConfig>),
+    /// Not supported here.
+    Unread(UnreadPart),
     /// Ignored by cloud-init itself. Contains a description and the reason.
     Ignored(String),
+}
+
+impl UserDataPart {
+    fn unread(description: String) -> Self {
+        Self::Unread(UnreadPart::Other(description))
+    }
 }
 
 /// A part, with other properties that cloud-init uses.
@@ -71,7 +74,7 @@ pub fn parts(text: &str) -> Vec<(UserDataPart, usize)> {
 /// Returns the parts that are a `#cloud-config`, each with the line at which it begins.
 pub fn cloud_configs(text: &str) -> impl Iterator<Item = (CloudConfig, usize)> + use<> {
     parts(text).into_iter().filter_map(|part| match part {
-        (UserDataPart::CloudConfig(config), first) => Some((config, first)),
+        (UserDataPart::CloudConfig(config), first) => Some((*config, first)),
         _ => None,
     })
 }
@@ -124,7 +127,7 @@ fn add_message(message: &Message, all: &mut Vec<ParsedPart>) {
         Body::Undecoded(why) => {
             return add_part(
                 all,
-                UserDataPart::Unread((*why).to_owned()),
+                UserDataPart::unread((*why).to_owned()),
                 message.first_line,
             );
         }
@@ -149,7 +152,7 @@ fn add_message(message: &Message, all: &mut Vec<ParsedPart>) {
         | "text/x-include-once-url"
         | "text/part-handler"
         | "text/cloud-config-archive"
-        | "text/cloud-config-jsonp" => UserDataPart::Unread(format!("a part of the type `{kind}`")),
+        | "text/cloud-config-jsonp" => UserDataPart::unread(format!("a part of the type `{kind}`")),
         _ => UserDataPart::Ignored(format!(
             "a part of the type `{kind}` (cloud-init ignores unknown types)"
         )),
@@ -207,14 +210,14 @@ pub(super) fn template_content(text: &str) -> Option<&str> {
 fn detect_part(text: &str, kind: Option<&str>) -> UserDataPart {
     if let Some(content) = template_content(text) {
         return if jinja::is_too_long(content) {
-            UserDataPart::Unread(jinja::too_long())
+            UserDataPart::Unread(UnreadPart::LongTemplate)
         } else if let Err(error) = jinja::check(content) {
             UserDataPart::Ignored(format!(
                 "an invalid Jinja template: {} (put other uses of `{{{{` and `{{#` into `{{% raw %}}`)",
                 error.problem
             ))
         } else if content.contains("{%") {
-            UserDataPart::Unread("a Jinja template with `{% ... %}`".to_owned())
+            UserDataPart::unread("a Jinja template with `{% ... %}`".to_owned())
         } else {
             detect_part(content, None)
         };
@@ -237,7 +240,7 @@ fn detect_part(text: &str, kind: Option<&str>) -> UserDataPart {
         "<",
     ];
     if others.iter().any(|other| lower.starts_with(other)) {
-        return UserDataPart::Unread(description);
+        return UserDataPart::unread(description);
     }
     if lower.starts_with("#cloud-config") {
         parse_cloud_config(text)
@@ -283,7 +286,7 @@ fn without_carriage_returns(text: &str) -> String {
 
 fn parse_cloud_config(text: &str) -> UserDataPart {
     match cloud_config::read(text) {
-        Ok(config) => UserDataPart::CloudConfig(config),
+        Ok(config) => UserDataPart::CloudConfig(Box::new(config)),
         Err(reason) => UserDataPart::Ignored(format!("an invalid `#cloud-config`: {reason}")),
     }
 }
@@ -305,20 +308,8 @@ pub fn ignored_with_lines(user_data: &str) -> Vec<(String, usize)> {
     ignored
 }
 
-/// Describes an unsupported key. `is_about_accounts` reads this text, because the released `UserData::unread` has only texts.
-fn unread_key(key: &str) -> String {
-    format!("`{key}` of `#cloud-config`")
-}
-
-/// Whether an unsupported part is a key that only sets up users, groups or SSH.
-pub(crate) fn is_about_accounts(unread: &str) -> bool {
-    ["`users`", "`groups`", "`ssh_"]
-        .iter()
-        .any(|key| unread.starts_with(key))
-}
-
 /// Returns the files that the parts write, as far as that can be determined, and the unsupported parts.
-pub fn read(text: &str) -> (Vec<WrittenFile>, Vec<String>) {
+pub fn read(text: &str) -> (Vec<WrittenFile>, Vec<UnreadPart>) {
     let (mut files, mut unread, mut run) = (Vec::new(), Vec::new(), Vec::new());
     for (part, first) in parts(text) {
         let (written, commands) = match part {
@@ -335,11 +326,15 @@ pub fn read(text: &str) -> (Vec<WrittenFile>, Vec<String>) {
                     file.edited = first_edit(&commands, &file.path, 0);
                     files.push(file);
                 }
-                unread.extend(config.unread.iter().map(|key| unread_key(key)));
+                unread.extend(config.unread.into_iter().map(UnreadPart::Key));
                 (written, commands)
             }
-            UserDataPart::Unread(what) | UserDataPart::Ignored(what) => {
-                unread.push(what);
+            UserDataPart::Unread(part) => {
+                unread.push(part);
+                continue;
+            }
+            UserDataPart::Ignored(what) => {
+                unread.push(UnreadPart::Other(what));
                 continue;
             }
         };
@@ -592,7 +587,7 @@ mod tests {
 
     #[test]
     fn unsupported_and_ignored_parts_are_reported() {
-        let unread = |text: &str| read(text).1;
+        let unread = |text: &str| Vec::from_iter(read(text).1.iter().map(ToString::to_string));
         assert_eq!(
             unread("#include\nhttps://example.invalid/x\n"),
             ["user data that begins with `#include`"]

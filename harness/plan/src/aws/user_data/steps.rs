@@ -4,7 +4,6 @@
 
 use std::collections::BTreeMap;
 
-use super::cloud_config::refusing_command;
 use super::parts::{Folder, ParsedPart, UserDataPart, join_commands, parse_parts};
 
 /// A script that cloud-init runs.
@@ -55,9 +54,8 @@ fn configured_steps(user_data: &str) -> [CloudInitScript; 6] {
             let (text, lines) = join_commands(commands, lines);
             step.text.push_str(&text);
             step.lines.extend(lines.iter().map(|line| line + first));
-            if let Some(why) = config.refusal_of(&step.name) {
-                let line = config.refused_lines.get(&step.name);
-                step.add(&refusing_command(why), line.map_or(0, |line| line + first));
+            if let Some(list) = config.refused.iter().find(|list| list.key == step.name) {
+                step.add(&list.command(), list.line + first);
             }
         }
         for file in &config.files {
