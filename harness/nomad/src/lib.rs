@@ -38,3 +38,4 @@ pub mod timeline;
 pub mod tls;
 pub mod token_wait;
 pub mod twin;
+pub mod width;

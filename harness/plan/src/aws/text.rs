@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use rehearse_hcl::value::Why;
 use rehearse_nomad::escape::EscapedLines;
 use rehearse_nomad::spec::Role;
+use rehearse_nomad::width;
 use rehearse_terraform::UnevaluatedPart;
 use rehearse_terraform::workspace::DEFAULT;
 
@@ -300,8 +301,9 @@ fn write_firewall(cluster: &AwsCluster, text: &mut EscapedLines) -> std::fmt::Re
         };
         writeln!(
             text,
-            "  {:<40} {arrow:<4} {peer:<40} {}  {}",
-            rule.group,
+            "  {} {arrow:<4} {} {}  {}",
+            width::padded(&rule.group, 40),
+            width::padded(&peer, 40),
             allowed_traffic(rule),
             rule.site
         )?;

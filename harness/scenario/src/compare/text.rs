@@ -1,6 +1,7 @@
 //! Formats a comparison of runs for a terminal, or for the summary of a build.
 
 use rehearse_nomad::escape::{self, markdown};
+use rehearse_nomad::width;
 
 use super::outcome::{ComparisonOutcome, Kind};
 use super::table::{Cell, Mark, TableRow};
@@ -142,14 +143,13 @@ fn table(outcome: &ComparisonOutcome) -> Vec<String> {
         rows.push(texts);
     }
     let widths: Vec<usize> = (0..rows[0].len())
-        .filter_map(|column| rows.iter().map(|row| row[column].chars().count()).max())
+        .filter_map(|column| rows.iter().map(|row| width::of(&row[column])).max())
         .collect();
     let mut lines = Vec::new();
     for row in &rows {
         let mut line = String::new();
         for (text, width) in row.iter().zip(&widths) {
-            line.push_str(text);
-            line.push_str(&" ".repeat(width + 3 - text.chars().count()));
+            line.push_str(&width::padded(text, width + 3));
         }
         lines.push(line.trim_end().to_owned());
     }

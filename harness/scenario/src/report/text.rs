@@ -9,6 +9,7 @@ use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::spent::TimeSpent;
 use rehearse_nomad::target::{AgentInfo, EngineInfo};
 use rehearse_nomad::timeline::{TimelineEvent, TimelineEventKind};
+use rehearse_nomad::width;
 
 use super::findings::of_kind;
 use super::{Report, Verdict, assumptions, distinct, outages, verdict_counts};
@@ -84,9 +85,9 @@ pub fn terminal_summary(reports: &[Report], with_changes: bool) -> String {
             .tested()
             .map_or(String::new(), |text| format!("  {text}"));
         lines.push(format!(
-            "{:<12} {:<18} {:>6.1}s  {}  seed {}{tested}",
+            "{:<12} {} {:>6.1}s  {}  seed {}{tested}",
             report.word(),
-            report.scenario,
+            width::padded(&report.scenario, 18),
             report.took_ms / 1000.0,
             report.engine_label,
             report.seed
@@ -199,8 +200,8 @@ pub(crate) fn details_of_job(findings: &[RunFinding], job: Option<&str>) -> Vec<
                 (RunFindingKind::Line, _) if finding.text.is_empty() => {}
                 (RunFindingKind::Line, Some(place)) => {
                     let text = crate::probe::service::shortened(&finding.text);
-                    let margin = " ".repeat(place.to_string().chars().count());
-                    let marks = "^".repeat(text.chars().count());
+                    let margin = " ".repeat(width::of(&place.to_string()));
+                    let marks = "^".repeat(width::of(&text));
                     lines.push(format!("    {place} | {text}"));
                     lines.push(format!("    {margin} | {marks}"));
                 }
@@ -239,7 +240,7 @@ fn note_lines(report: &Report) -> Vec<String> {
 
 fn measure_line(measure: &Measure) -> String {
     let value = format_number(measure.value);
-    let mut line = format!("{:<24} {value:>10}", measure.name);
+    let mut line = format!("{} {value:>10}", width::padded(&measure.name, 24));
     let limits = [
         ("<=", ">!", measure.at_most),
         (">=", "<!", measure.at_least),

@@ -18,6 +18,7 @@ use nomad_harness::failure::Failure;
 use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::secrets::RunSecrets;
+use rehearse_nomad::width;
 use serde::Serialize;
 
 use crate::print::{paint, wrapping};
@@ -242,28 +243,34 @@ fn columns_of(stream: &impl IsTerminal) -> Option<usize> {
     Some(usize::from(columns)).filter(|columns| *columns > 0)
 }
 
-/// Wraps text into lines of at most `columns` characters. Words that are longer are split.
+/// Wraps text into lines that take at most `columns`. Words that are longer are split.
 pub fn wrap(text: &str, columns: usize) -> Vec<String> {
-    let mut lines = vec![String::new()];
+    let mut lines: Vec<String> = Vec::new();
     for word in text.split_whitespace() {
-        let mut word: Vec<char> = word.chars().collect();
-        loop {
-            let line = lines.last_mut().expect("there is always a line");
-            let used = line.chars().count();
-            let gap = usize::from(used > 0);
-            if used + gap + word.len() <= columns {
-                line.extend(std::iter::repeat_n(' ', gap).chain(word));
-                break;
+        match lines.last_mut() {
+            Some(line) if width::of(line) + 1 + width::of(word) <= columns => {
+                line.push(' ');
+                line.push_str(word);
             }
-            if used > 0 {
-                lines.push(String::new());
-                continue;
-            }
-            line.extend(word.drain(..columns));
-            lines.push(String::new());
+            _ => lines.extend(split_word(word, columns)),
         }
     }
+    if lines.is_empty() {
+        lines.push(String::new());
+    }
     lines
+}
+
+/// Each part has at least one character, even if that is too wide.
+fn split_word(mut word: &str, columns: usize) -> Vec<String> {
+    let mut parts = Vec::new();
+    while let Some(first) = word.chars().next() {
+        let length = width::start(word, columns).len().max(first.len_utf8());
+        let (part, rest) = word.split_at(length);
+        parts.push(part.to_owned());
+        word = rest;
+    }
+    parts
 }
 
 /// Formats rows as a table with a header. On a terminal, cells are wrapped if the table is too wide.
@@ -297,7 +304,7 @@ pub fn table_within(max_width: Option<usize>, head: &[&str], rows: &[Vec<String>
 }
 
 fn longest<'a>(texts: impl Iterator<Item = &'a str>) -> usize {
-    texts.map(|text| text.chars().count()).max().unwrap_or(0)
+    texts.map(width::of).max().unwrap_or(0)
 }
 
 /// Narrows the widest columns until the table fits. Words stay whole, because an address that is split cannot be
@@ -321,7 +328,7 @@ fn format_row<'c>(cells: impl Iterator<Item = &'c str>, widths: &[usize]) -> Vec
     let cells: Vec<Vec<String>> = cells
         .zip(widths)
         .map(|(cell, width)| {
-            if cell.chars().count() > *width {
+            if width::of(cell) > *width {
                 wrap(cell, *width)
             } else {
                 vec![cell.to_owned()]
@@ -336,8 +343,7 @@ fn format_row<'c>(cells: impl Iterator<Item = &'c str>, widths: &[usize]) -> Vec
             .zip(widths)
             .map(|(cell, width)| {
                 let text = cell.get(index).map_or("", String::as_str);
-                // `format!` panics at a width above 65,535.
-                text.to_owned() + &" ".repeat(width.saturating_sub(text.chars().count()))
+                width::padded(text, *width)
             })
             .collect();
         lines.push(padded.join(&" ".repeat(GAP)).trim_end().to_owned());
@@ -359,6 +365,8 @@ mod tests {
             table(&["Name", "Status"], &rows),
             "Name      Status\nserver-1  alive\ns"
         );
+        let wide = [vec!["日本語".to_owned(), "up".to_owned()]];
+        assert_eq!(table(&["Job", "Is"], &wide), "Job     Is\n日本語  up");
     }
 
     #[test]

@@ -16,6 +16,7 @@ use rehearse_cluster::progress::ProgressReporter;
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::target::Target;
 use rehearse_nomad::timeline::{TimelineEvent, TimelineEventKind, TimelineListener};
+use rehearse_nomad::width;
 use rehearse_nomad::{causes, escape, finding};
 use rehearse_scenario::job::JobTestMode;
 use rehearse_scenario::job_test::report::{JobTestTable, annotations};
@@ -96,7 +97,7 @@ impl Printer for TerminalPrinter {
         let (engine, agents) = (cluster.engine().clone(), cluster.agents().to_vec());
         let live = (!self.steps.verbose).then(output::live_line).flatten();
         let prefix = if self.mixed || live.is_some() {
-            escape::line(&format!("{scenario:<20} "))
+            width::padded(&escape::line(scenario), 20) + " "
         } else {
             String::new()
         };

@@ -1,6 +1,7 @@
 //! Wraps a line at spaces. Commands and paths stay whole, so that they can be copied and clicked on.
 
 use clap::Subcommand as _;
+use rehearse_nomad::width;
 
 use crate::commands::RehearseCommand;
 
@@ -16,7 +17,7 @@ const MARGIN: &str = " | ";
 
 /// Returns the parts of a line, each at most `columns` wide unless it cannot be broken.
 pub(super) fn wrap_line(line: &str, columns: usize) -> Vec<String> {
-    if width(line) <= columns || is_literal(line) {
+    if width::of(line) <= columns || is_literal(line) {
         return vec![line.to_owned()];
     }
 
@@ -24,7 +25,7 @@ pub(super) fn wrap_line(line: &str, columns: usize) -> Vec<String> {
     let mut parts = Vec::new();
     let mut part = String::new();
     for word in words(line) {
-        if !part.is_empty() && width(&part) + width(word) > columns {
+        if !part.is_empty() && width::of(&part) + width::of(word) > columns {
             parts.push(part);
             part = format!("{indent}{}", word.trim_start());
         } else {
@@ -33,10 +34,6 @@ pub(super) fn wrap_line(line: &str, columns: usize) -> Vec<String> {
     }
     parts.push(part);
     parts
-}
-
-fn width(text: &str) -> usize {
-    text.chars().count()
 }
 
 fn is_literal(line: &str) -> bool {

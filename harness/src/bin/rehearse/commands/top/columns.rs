@@ -1,5 +1,7 @@
 //! Chooses the columns of a table and their widths, so that it fits the terminal.
 
+use rehearse_nomad::width;
+
 /// The first column, the name, is not shortened below this width while another column can be left out.
 const MIN_NAME: usize = 16;
 
@@ -46,7 +48,7 @@ pub fn fit(columns: &[Column], rows: &[Vec<String>], width: usize) -> Vec<(usize
 fn longest_cell(rows: &[Vec<String>], column: usize) -> usize {
     rows.iter()
         .filter_map(|row| row.get(column))
-        .map(|cell| cell.chars().count())
+        .map(|cell| width::of(cell))
         .max()
         .unwrap_or_default()
 }
@@ -62,15 +64,13 @@ fn total_width(shown: &[(usize, usize)]) -> usize {
 
 /// Shortens a name by cutting out its middle. Keeps more of the end, because names often differ only in the number
 /// there.
-pub fn shorten(name: &str, width: usize) -> String {
-    let count = name.chars().count();
-    if count <= width {
+pub fn shorten(name: &str, columns: usize) -> String {
+    if width::of(name) <= columns {
         return name.to_owned();
     }
-    let kept = width.saturating_sub(1);
-    let begin = kept / 3;
-    let first: String = name.chars().take(begin).collect();
-    let last: String = name.chars().skip(count - (kept - begin)).collect();
+    let kept = columns.saturating_sub(1);
+    let first = width::start(name, kept / 3);
+    let last = width::end(name, kept - width::of(first));
     format!("{first}…{last}")
 }
 

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use crossterm::style::{ContentStyle, StyledContent};
-use unicode_width::UnicodeWidthChar as _;
+use rehearse_nomad::width;
 
 /// A line of text in pieces, each with its style. The line contains no control characters, because the text comes from
 /// users' jobs.
@@ -34,15 +34,10 @@ impl StyledLine {
         let mut left = width;
         for piece in &self.0 {
             let text = piece.content();
-            let end = text.find(|c: char| match left.checked_sub(columns(c)) {
-                Some(rest) => {
-                    left = rest;
-                    false
-                }
-                None => true,
-            });
-            fitted = fitted.with(&text[..end.unwrap_or(text.len())], *piece.style());
-            if end.is_some() {
+            let shown = width::start(text, left);
+            left = left.saturating_sub(width::of(shown));
+            fitted = fitted.with(shown, *piece.style());
+            if shown.len() < text.len() {
                 break;
             }
         }
@@ -51,7 +46,7 @@ impl StyledLine {
 
     /// Returns a line of `width` columns that ends with `right`, which hides what was there.
     pub fn with_right(self, right: Self, width: usize) -> Self {
-        let right_width = right.text().chars().map(columns).sum();
+        let right_width = width::of(&right.text());
         let left = self.fitted(width.saturating_sub(right_width), " ");
         left.followed_by(right).fitted(width, " ")
     }
@@ -67,10 +62,6 @@ impl fmt::Display for StyledLine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.iter().try_for_each(|piece| piece.fmt(f))
     }
-}
-
-fn columns(c: char) -> usize {
-    c.width().unwrap_or(0)
 }
 
 #[cfg(test)]
