@@ -432,7 +432,7 @@ fn check_body(body: &Body, values: &Values, log: &mut FindingLog<'_>) -> Option<
     // Parts that were parsed incompletely are not checked.
     let unevaluated = problems
         .iter()
-        .any(|problem| problem.kind == Problem::Unevaluated);
+        .any(|problem| matches!(problem.kind, Problem::Unevaluated(_)));
     let misread = log
         .findings
         .iter()
@@ -471,7 +471,7 @@ fn add_parser_problems(problems: &[JobspecError], body: &Body, log: &mut Finding
                     None => undeclared(name, body),
                 };
             }
-            Problem::NotSimulated | Problem::Unevaluated => {
+            Problem::NotSimulated(_) | Problem::Unevaluated(_) => {
                 (severity, about) = (JobFindingSeverity::Note, JobFindingSubject::Simulator);
                 message += ": Nomad accepts it, but simulated agents do not";
             }

@@ -192,12 +192,7 @@ pub(super) fn first_not_simulated(steps: &[Step]) -> Option<(&str, String)> {
             return first_not_simulated(step.inner());
         };
         let errors = jobspec::parse(hcl, &BTreeMap::new()).err()?;
-        let is_only_missing = errors.iter().all(|error| {
-            matches!(
-                error.kind,
-                jobspec::Problem::NotSimulated | jobspec::Problem::Unevaluated
-            )
-        });
+        let is_only_missing = errors.iter().all(|error| error.kind.is_of_simulator());
         let first = errors.first().filter(|_| is_only_missing)?;
         Some((name.as_str(), first.message.clone()))
     })

@@ -7,7 +7,7 @@ use axum::Router;
 use axum::extract::Path;
 use axum::routing::get;
 use bytes::Bytes;
-use rehearse_jobspec::jobspec::{self, JobspecError, Problem};
+use rehearse_jobspec::jobspec::{self, JobspecError};
 use rehearse_jobspec::types::{Allocation, Deployment, Job};
 use rehearse_jobspec::{multierror, version};
 use semver::Version;
@@ -85,8 +85,7 @@ async fn parse(call: Call, body: Bytes) -> Reply {
 
 /// Returns a 400 with the errors for which Nomad refuses a file, too. If there are none, returns a 501.
 fn unparsed(errors: &[JobspecError]) -> ApiError {
-    let is_ours =
-        |error: &&JobspecError| matches!(error.kind, Problem::NotSimulated | Problem::Unevaluated);
+    let is_ours = |error: &&JobspecError| error.kind.is_of_simulator();
     let (ours, invalid): (Vec<_>, Vec<_>) = errors.iter().partition(is_ours);
     let lines = |errors: Vec<&JobspecError>| -> Vec<String> {
         errors

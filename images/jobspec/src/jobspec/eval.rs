@@ -32,10 +32,10 @@ pub(super) struct EvalFailure {
 
 impl EvalFailure {
     /// Creates the error for a feature of Nomad that simulated agents do not support.
-    pub(super) fn not_simulated(what: &str) -> Self {
+    fn not_simulated(what: &str) -> Self {
         Self {
             message: format!("{what} is not simulated"),
-            kind: Problem::NotSimulated,
+            kind: Problem::Unevaluated(what.to_owned()),
         }
     }
 }
@@ -53,7 +53,7 @@ impl From<EvalError> for EvalFailure {
     fn from(error: EvalError) -> Self {
         let kind = match error.why {
             Why::NoValue => Problem::NoValue,
-            Why::Function => Problem::NotSimulated,
+            Why::Function => return Self::not_simulated(&error.message),
             _ => Problem::Other,
         };
         Self {
@@ -241,8 +241,7 @@ impl KnownValues {
             ..fault(site.clone(), message)
         };
         if self.not_simulated.contains(name) {
-            let message = format!("what makes `local.{name}` is not simulated");
-            return error(Why::Function, message);
+            return error(Why::Function, format!("what makes `local.{name}`"));
         }
         if self.unset.contains(name) {
             return error(Why::NoValue, format!("`{name}` has no value"));
@@ -390,6 +389,6 @@ mod tests {
         }
         let unsupported = eval(r#"bcrypt("a")"#).unwrap_err();
         assert_eq!(unsupported.message, "function `bcrypt` is not simulated");
-        assert_eq!(unsupported.kind, Problem::NotSimulated);
+        assert!(matches!(unsupported.kind, Problem::Unevaluated(_)));
     }
 }

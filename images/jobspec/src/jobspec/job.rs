@@ -1,5 +1,6 @@
 //! Reads `job` and `group` blocks.
 
+use super::UnsimulatedPart;
 use super::launch;
 use super::policies::{self, PartialUpdate};
 use super::reader::BlockReader;
@@ -18,7 +19,7 @@ struct Inherited {
 pub(super) fn read(block: BlockReader<'_>) -> Job {
     let label = block.label();
     if block.bool("all_at_once") == Some(true) {
-        block.report_not_simulated_at("all_at_once", "`all_at_once` in `job`");
+        block.report_not_simulated_at("all_at_once", UnsimulatedPart::field("all_at_once", "job"));
     }
     let job_type = job_type(&block);
     let inherited = Inherited {

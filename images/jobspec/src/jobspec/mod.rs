@@ -27,6 +27,7 @@ mod task;
 mod types;
 mod unsaid;
 mod unset;
+mod unsimulated;
 mod validate;
 mod values;
 mod variables;
@@ -46,6 +47,7 @@ use reader::{BlockReader, Reader};
 pub use types::Type;
 pub use unsaid::OmittedFields;
 pub use unset::placeholder_values;
+pub use unsimulated::UnsimulatedPart;
 pub use validate::{DISK_MB, located_refusals};
 pub use validate::{
     JobFileBlock, Refusal, escapes, ports, refusals, releases, stored_weight, validate,
@@ -85,9 +87,16 @@ pub enum Problem {
         file: Option<String>,
     },
     /// Nomad supports it, but the simulator does not.
-    NotSimulated,
-    /// Nomad knows the value, but the simulator does not. Everything that depends on it is unknown.
-    Unevaluated,
+    NotSimulated(UnsimulatedPart),
+    /// Nomad knows the value that this describes, but the simulator does not. Everything that depends on it is unknown.
+    Unevaluated(String),
+}
+
+impl Problem {
+    /// Returns whether Nomad accepts it.
+    pub fn is_of_simulator(&self) -> bool {
+        matches!(self, Self::NotSimulated(_) | Self::Unevaluated(_))
+    }
 }
 
 impl From<text::SyntaxError> for JobspecError {

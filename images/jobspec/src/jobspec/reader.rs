@@ -16,7 +16,7 @@ use super::eval::{EvalFailure, Evaluator};
 use super::fields::fields;
 use super::line_index::LineIndex;
 use super::values::text_of;
-use super::{JobspecError, Problem, types};
+use super::{JobspecError, Problem, UnsimulatedPart, types};
 
 /// A job file that is being read.
 pub(super) struct Reader<'a> {
@@ -59,19 +59,16 @@ impl<'a> Reader<'a> {
 
     /// Records why an expression has no value.
     pub(super) fn report_failure(&self, expression: &Expression, why: EvalFailure) {
-        let kind = match why.kind {
-            // This is reported once, where the variable is declared.
-            Problem::NoValue => return,
-            Problem::NotSimulated => Problem::Unevaluated,
-            kind => kind,
-        };
-        self.report_as(kind, start_of(expression), why.message);
+        // A missing value is reported once, where the variable is declared.
+        if why.kind != Problem::NoValue {
+            self.report_as(why.kind, start_of(expression), why.message);
+        }
     }
 
     /// Records that Nomad supports something, but the simulator does not.
-    fn report_not_simulated(&self, offset: usize, what: &str) {
-        let why = EvalFailure::not_simulated(what);
-        self.report_as(why.kind, offset, why.message);
+    fn report_not_simulated(&self, offset: usize, part: UnsimulatedPart) {
+        let message = format!("{part} is not simulated");
+        self.report_as(Problem::NotSimulated(part), offset, message);
     }
 
     /// Returns all errors, in the order of the file.
@@ -171,9 +168,9 @@ impl<'r> BlockReader<'r> {
     }
 
     /// Records that an attribute uses a feature of Nomad that is not simulated.
-    pub(super) fn report_not_simulated_at(&self, name: &str, what: &str) {
+    pub(super) fn report_not_simulated_at(&self, name: &str, part: UnsimulatedPart) {
         self.reader
-            .report_not_simulated(self.position_of(name), what);
+            .report_not_simulated(self.position_of(name), part);
     }
 
     /// Records that a name was read.
@@ -318,8 +315,9 @@ impl<'r> BlockReader<'r> {
         for structure in self.body.iter() {
             let (name, offset) = name_of(structure);
             if known.contains_key(name) && !read_names.contains(name) {
-                let what = format!("`{name}` in {}", self.description());
-                self.reader.report_not_simulated(offset, &what);
+                let block = self.path.last().copied().unwrap_or_default();
+                self.reader
+                    .report_not_simulated(offset, UnsimulatedPart::field(name, block));
             }
         }
     }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use super::UnsimulatedPart;
 use super::reader::BlockReader;
 use crate::types::{Service, ServiceCheck};
 
@@ -15,10 +16,7 @@ pub(super) fn read(parent: &BlockReader<'_>) -> Option<Vec<Service>> {
         }
         let checks = checks(&block);
         if checks.is_some() && provider != "nomad" {
-            block.report_not_simulated_at(
-                "check",
-                "a check of a service whose provider is not Nomad",
-            );
+            block.report_not_simulated_at("check", UnsimulatedPart::CheckOfOtherProvider);
         }
         all.push(Service {
             name: block.string("name").unwrap_or_default(),
@@ -39,7 +37,10 @@ fn checks(service: &BlockReader<'_>) -> Option<Vec<ServiceCheck>> {
     for block in service.blocks("check") {
         let protocol = block.string("protocol").unwrap_or_default();
         if !matches!(protocol.as_str(), "" | "http") {
-            block.report_not_simulated_at("protocol", &format!("check protocol `{protocol}`"));
+            block.report_not_simulated_at(
+                "protocol",
+                UnsimulatedPart::CheckProtocol(protocol.clone()),
+            );
         }
         all.push(ServiceCheck {
             name: block.string("name").unwrap_or_default(),

@@ -1,5 +1,6 @@
 //! Reads `task` blocks.
 
+use super::UnsimulatedPart;
 use super::policies;
 use super::reader::BlockReader;
 use super::services;
@@ -54,7 +55,7 @@ fn check_raw_exec_config(task: &BlockReader<'_>) {
     };
     for name in RAW_EXEC_NOT_SIMULATED {
         if config.has(name) {
-            config.report_not_simulated_at(name, &format!("`{name}` in `config`"));
+            config.report_not_simulated_at(name, UnsimulatedPart::field(name, "config"));
         }
     }
 }
@@ -80,7 +81,7 @@ fn templates(task: &BlockReader<'_>) -> Option<Vec<Template>> {
         };
         if let Some(what) = template::not_simulated(&read) {
             let at = ["source", "data"].into_iter().find(|name| block.has(name));
-            block.report_not_simulated_at(at.unwrap_or_default(), &what);
+            block.report_not_simulated_at(at.unwrap_or_default(), UnsimulatedPart::Template(what));
         }
         block.finish();
         all.push(read);
@@ -118,7 +119,7 @@ fn resources(task: &BlockReader<'_>) -> Option<Resources> {
     // These are not simulated, but the task's services may use their ports.
     let networks = networks(&block);
     if networks.is_some() {
-        block.report_not_simulated_at("network", "`network` in `resources`");
+        block.report_not_simulated_at("network", UnsimulatedPart::field("network", "resources"));
     }
     let default = Resources::default();
     let resources = Resources {
@@ -135,7 +136,7 @@ fn resources(task: &BlockReader<'_>) -> Option<Resources> {
 pub(super) fn networks(group: &BlockReader<'_>) -> Option<Vec<Network>> {
     let blocks = group.blocks("network");
     if let Some(second) = blocks.get(1) {
-        second.report_not_simulated_at("", "a second `network` block");
+        second.report_not_simulated_at("", UnsimulatedPart::SecondNetwork);
     }
     let all: Vec<_> = blocks.into_iter().map(network).collect();
     (!all.is_empty()).then_some(all)
@@ -144,7 +145,7 @@ pub(super) fn networks(group: &BlockReader<'_>) -> Option<Vec<Network>> {
 fn network(block: BlockReader<'_>) -> Network {
     let mode = block.string("mode").unwrap_or_default();
     if !matches!(mode.as_str(), "" | "host") {
-        block.report_not_simulated_at("mode", &format!("network mode `{mode}`"));
+        block.report_not_simulated_at("mode", UnsimulatedPart::NetworkMode(mode.clone()));
     }
     let mut network = Network {
         mode,

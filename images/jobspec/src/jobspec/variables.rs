@@ -347,7 +347,7 @@ pub(super) fn evaluate_locals(reader: &mut Reader<'_>, body: &Body) {
 /// Records a local without a value, so that expressions that use it are not reported again.
 fn mark_without_value(evaluator: &mut Evaluator, name: String, why: &Problem) {
     match why {
-        Problem::NotSimulated => evaluator.mark_not_simulated(&name),
+        Problem::Unevaluated(_) => evaluator.mark_not_simulated(&name),
         _ => evaluator.mark_unset(name),
     }
 }

@@ -83,7 +83,7 @@ impl Content {
     fn errors(&self) -> impl Iterator<Item = &JobspecError> {
         self.problems
             .iter()
-            .filter(|problem| !matches!(problem.kind, Problem::NotSimulated | Problem::Unevaluated))
+            .filter(|problem| !problem.kind.is_of_simulator())
     }
 
     /// Returns whether current versions of Nomad accept the file, except for missing values of variables.
@@ -236,7 +236,7 @@ impl ParsedJobFile {
         }
         let is_understood = self.content.as_ref().is_ok_and(|content| {
             let mut problems = content.problems.iter();
-            problems.all(|problem| problem.kind == Problem::NotSimulated)
+            problems.all(|problem| matches!(problem.kind, Problem::NotSimulated(_)))
                 && !has_unknown_value(&content.blocks)
         });
         if is_understood && !self.is_hcl1 {

@@ -6,28 +6,26 @@ use std::ops::Range;
 
 use hcl_edit::Span as _;
 use hcl_edit::structure::{Block, Body};
+use rehearse_jobspec::jobspec::{Problem, UnsimulatedPart};
 
 use super::json::{all_tasks, list};
 use super::{Assumption, Content, FittedJob, JobSettingPath, JobSourceMap};
 
-/// The end of the parser's messages about such parts.
-const ENDING: &str = " is not simulated";
-const ARTIFACT: &str = "`artifact` in";
-/// Parts that are replaced by something else. This is reported elsewhere.
-const REPORTED_ELSEWHERE: &[&str] = &[
-    "a check of a service",
-    "a second `network` block",
-    "check protocol",
-    "network mode",
-    "`network` in `resources`",
-    "template argument",
-    "template function",
-    "`connect` in `service`",
-    "`vault` in",
-    "`volume` in `group`",
-    "`volume_mount` in `task`",
-    "change mode `script`",
-];
+/// Returns whether a part is replaced by something else, which is reported elsewhere.
+fn is_replaced(part: &UnsimulatedPart, has_artifacts: bool) -> bool {
+    let UnsimulatedPart::Field { name, block } = part else {
+        return true;
+    };
+    match (name.as_str(), block.as_str()) {
+        ("artifact", _) => !has_artifacts,
+        ("vault", _)
+        | ("network", "resources")
+        | ("connect", "service")
+        | ("volume", "group")
+        | ("volume_mount", "task") => true,
+        _ => false,
+    }
+}
 
 /// Records the ignored parts of a file. It leaves out tasks that are replaced by the built-in
 /// workload, because their settings are not used anyway.
@@ -36,20 +34,16 @@ pub(super) fn list_ignored_parts(file: &Content, job: &mut FittedJob) {
     // The user's own program may have replaced the only download.
     let has_artifacts =
         all_tasks(&job.written).any(|(_, task)| !list(task, "Artifacts").is_empty());
-    let mut ignored: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
+    let mut ignored: BTreeMap<String, Vec<usize>> = BTreeMap::new();
     for problem in &file.problems {
-        let what = problem
-            .message
-            .strip_suffix(ENDING)
-            .unwrap_or(&problem.message);
-        let is_reported = REPORTED_ELSEWHERE
+        let what = match &problem.kind {
+            Problem::NotSimulated(part) if !is_replaced(part, has_artifacts) => part.to_string(),
+            Problem::Unevaluated(what) => what.clone(),
+            _ => continue,
+        };
+        if !replaced_lines
             .iter()
-            .any(|start| what.starts_with(start));
-        if !is_reported
-            && (has_artifacts || !what.starts_with(ARTIFACT))
-            && !replaced_lines
-                .iter()
-                .any(|lines| lines.contains(&problem.line))
+            .any(|lines| lines.contains(&problem.line))
         {
             ignored.entry(what).or_default().push(problem.line);
         }
