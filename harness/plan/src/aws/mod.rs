@@ -131,9 +131,9 @@ impl AwsCluster {
                 machines::provisioning::for_machine(configuration, dir, &machine.address);
             roles::use_provisioners(machine);
             let names = machines::stock_images::searched_names(configuration, &machine.image);
-            machine.agent.of_machine.image_names = names.unwrap_or_default();
-            machine.agent.of_machine.vpc = adopt::separate::closed_vpc(configuration, machine);
-            dir.clone_into(&mut machine.agent.of_machine.folder);
+            machine.image_names = names.unwrap_or_default();
+            machine.vpc = adopt::separate::closed_vpc(configuration, machine);
+            dir.clone_into(&mut machine.folder);
         }
         // Machines without a known role come last.
         machines.sort_by_key(|machine| {

@@ -45,7 +45,7 @@ fn not_built(subject: &Subject<'_>) -> Vec<Hit> {
         if !image.has_name_for(machine)
             && let Some(site) = machine.image.site()
         {
-            let wanted = machine.agent.of_machine.image_names.join("` or `");
+            let wanted = machine.image_names.join("` or `");
             let message = format!(
                 "no Packer template builds `{wanted}`; the nearest one builds `{}`",
                 image.name

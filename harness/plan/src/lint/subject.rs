@@ -81,8 +81,7 @@ impl<'a> Subject<'a> {
     pub(super) fn templates(&self) -> &PackerTemplates {
         self.templates.get_or_init(|| {
             let machine = self.with_own_image().next();
-            let near =
-                machine.map(|machine| PackerTemplates::near(&machine.agent.of_machine.folder));
+            let near = machine.map(|machine| PackerTemplates::near(&machine.folder));
             near.unwrap_or_default()
         })
     }

@@ -31,10 +31,10 @@ impl AwsCluster {
         }
         let agents = self.machines.iter().filter(|agent| agent.role.is_some());
         let searched = BTreeSet::from_iter(agents.clone().flat_map(searches));
-        let knows_vpcs = agents.clone().all(|all| all.agent.of_machine.vpc.is_some());
+        let knows_vpcs = agents.clone().all(|all| all.vpc.is_some());
         let mut groups: Vec<(BTreeSet<_>, Vec<&PlannedMachine>)> = Vec::new();
         for machine in agents {
-            let vpc = machine.agent.of_machine.vpc.as_ref().filter(|_| knows_vpcs);
+            let vpc = machine.vpc.as_ref().filter(|_| knows_vpcs);
             let found_by = self
                 .names_of(machine)
                 .filter(|name| searched.contains(name));

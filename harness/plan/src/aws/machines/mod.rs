@@ -14,18 +14,22 @@ mod resources;
 pub(super) mod stock_images;
 pub(super) mod tags;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
 
 use rehearse_hcl::source::Site;
 use rehearse_hcl::value::Cause;
 use rehearse_nomad::spec::{Arch, PLACEHOLDER, PLACEHOLDER_INSTANCE, Role, Subnet};
 use serde::Serialize;
 
+use self::named_images::NamedImages;
+use self::profile::MachineProfile;
 use self::resources::name_from_address;
 use super::ProvisioningStep;
 use super::fact::TerraformFact;
 use super::network::subnets::PossibleSubnet;
 use super::roles::enabled_role;
+use super::roles::source::RoleSource;
 use super::user_data::agent_files::MergedAgentConfig;
 use super::user_data::script::WrittenFile;
 use super::user_data::unread::UnreadPart;
@@ -107,6 +111,24 @@ pub struct PlannedMachine {
     pub rollout: UserDataRollout,
     /// Where its block begins.
     pub site: Site,
+    /// The tags whose values are unknown.
+    #[serde(skip)]
+    pub(crate) unknown_tags: BTreeSet<String>,
+    #[serde(skip)]
+    pub(crate) role_source: RoleSource,
+    /// The patterns with which its image is searched.
+    #[serde(skip)]
+    pub(crate) image_names: Vec<String>,
+    #[serde(skip)]
+    pub(crate) named_images: NamedImages,
+    /// The folder of its configuration.
+    #[serde(skip)]
+    pub(crate) folder: PathBuf,
+    /// Its VPC, if no other one can be reached from there.
+    #[serde(skip)]
+    pub(crate) vpc: Option<String>,
+    #[serde(skip)]
+    pub(crate) equipment: Option<MachineProfile>,
 }
 
 /// The tag in which AWS stores the name of a machine's group.
@@ -211,7 +233,7 @@ impl PlannedMachine {
     /// Returns the value of a tag; `None` if the machine does not have it, or if any part of it is unknown.
     pub fn known_tag(&self, name: &str) -> Option<&String> {
         let value = self.tags.get(name)?;
-        (!self.agent.of_machine.unknown_tags.contains(name)).then_some(value)
+        (!self.unknown_tags.contains(name)).then_some(value)
     }
 
     /// Returns the tags whose values are known.
@@ -302,9 +324,7 @@ impl PlannedMachine {
     /// Replaces the agent's configuration, which was parsed from the user data, with the files that
     /// executing the user data created, given as path and text.
     pub fn booted(&mut self, files: &[(String, String)]) {
-        let facts = std::mem::take(&mut self.agent.of_machine);
         self.agent = MergedAgentConfig::left(files, &self.agent);
-        self.agent.of_machine = facts;
         let text = self.user_data.text.as_deref().unwrap_or_default();
         let downloads = self
             .agent

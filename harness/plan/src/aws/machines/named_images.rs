@@ -87,19 +87,19 @@ impl PlannedMachine {
         if let Some(image) = named.get(self.image_id()) {
             self.is_stock = matches!(image, NamedImage::System(_));
         }
-        self.agent.of_machine.named_images.clone_from(named);
+        self.named_images.clone_from(named);
     }
 
     /// Returns the search for an image that the user has called a public system.
     pub fn named_system(&self, id: &str) -> Option<&'static str> {
-        match self.agent.of_machine.named_images.get(id)? {
+        match self.named_images.get(id)? {
             NamedImage::System(search) => Some(search),
             NamedImage::Template(_) => None,
         }
     }
 
     pub(super) fn named_template(&self) -> Option<&Arc<PackerImage>> {
-        match self.agent.of_machine.named_images.get(self.image_id())? {
+        match self.named_images.get(self.image_id())? {
             NamedImage::Template(image) => Some(image),
             NamedImage::System(_) => None,
         }

@@ -220,7 +220,7 @@ impl PackerImage {
         let mut image = best.next().filter(|_| !machine.is_stock)?.clone();
         let own = Arc::make_mut(&mut image);
         own.is_guess = !most.0 || best.any(|other| other.setup != own.setup);
-        own.is_named = !own.is_guess && !machine.agent.of_machine.image_names.is_empty();
+        own.is_named = !own.is_guess && !machine.image_names.is_empty();
         if own.is_guess {
             own.doubt = Some("a name that shows which template builds its image".to_owned());
         }
@@ -229,7 +229,7 @@ impl PackerImage {
 
     /// Returns whether the machine's search may find it.
     pub(crate) fn has_name_for(&self, machine: &PlannedMachine) -> bool {
-        let wanted = &machine.agent.of_machine.image_names;
+        let wanted = &machine.image_names;
         self.is_named
             || wanted.is_empty()
             || wanted.iter().any(|pattern| may_match(pattern, &self.name))

@@ -124,14 +124,10 @@ impl MachineProfile {
 impl PlannedMachine {
     /// Most of it is unknown before [`fill_in_placeholders`](crate::aws::AwsCluster::fill_in_placeholders).
     pub fn equipment(&self) -> MachineProfile {
-        self.agent
-            .of_machine
-            .equipment
-            .clone()
-            .unwrap_or_else(|| MachineProfile {
-                devices: devices(self, "", true),
-                ..MachineProfile::default()
-            })
+        self.equipment.clone().unwrap_or_else(|| MachineProfile {
+            devices: devices(self, "", true),
+            ..MachineProfile::default()
+        })
     }
 
     /// Returns why AWS does not start it, or does not run its user data.

@@ -1,7 +1,7 @@
 //! Finds the machines among the resources of a configuration.
 
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use rehearse_hcl::Number;
 use rehearse_hcl::source::Site;
@@ -15,6 +15,7 @@ use rehearse_terraform::{
 
 use super::definition::MachineDefinition;
 use super::disks::all_disks;
+use super::named_images::NamedImages;
 use super::stock_images::is_stock;
 use super::tags::Tags;
 use super::{InstanceMetadataOptions, PlannedMachine, UserDataRollout};
@@ -24,7 +25,7 @@ use crate::aws::fact::TerraformFact;
 use crate::aws::network::subnets::MachineLocation;
 use crate::aws::roles::{self, determine_role};
 use crate::aws::secrets::shown_tags;
-use crate::aws::user_data::agent_files::{MachineFacts, MergedAgentConfig};
+use crate::aws::user_data::agent_files::MergedAgentConfig;
 use crate::aws::user_data::places::TextOrigins;
 use crate::aws::user_data::{USER_DATA, user_data};
 use crate::lists::joined;
@@ -108,7 +109,7 @@ fn machine(
     let grouped = resource.id.kind == "aws_autoscaling_group";
     let definition = MachineDefinition::of(resource, grouped, configuration);
     let user_data = user_data(&definition, &resource.site);
-    let mut agent = user_data
+    let agent = user_data
         .text
         .as_deref()
         .map(|text| MergedAgentConfig::read(&user_data.files, text, &user_data.site, places))
@@ -127,17 +128,19 @@ fn machine(
         role => (role, source),
     };
     let role_from = role_source.to_string();
-    agent.of_machine = MachineFacts {
-        unknown_tags: tags.unknown,
-        role_source,
-        ..MachineFacts::default()
-    };
     PlannedMachine {
         address: resource.address.clone(),
         name: name(&tags.role_hints, &agent, &tags_site, secrets),
         count: count(resource, grouped),
         role,
         role_from,
+        role_source,
+        unknown_tags: tags.unknown,
+        image_names: Vec::new(),
+        named_images: NamedImages::default(),
+        folder: PathBuf::new(),
+        vpc: None,
+        equipment: None,
         region: region(configuration, resource),
         arch: arch(&instance_type, &other_types),
         is_stock: is_stock(configuration, &image),

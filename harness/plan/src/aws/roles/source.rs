@@ -102,11 +102,11 @@ impl fmt::Display for RoleSource {
 
 impl PlannedMachine {
     pub(crate) fn role_source(&self) -> &RoleSource {
-        &self.agent.of_machine.role_source
+        &self.role_source
     }
 
     pub(crate) fn set_role(&mut self, role: Option<Role>, source: RoleSource) {
         (self.role, self.role_from) = (role, source.to_string());
-        self.agent.of_machine.role_source = source;
+        self.role_source = source;
     }
 }

@@ -41,9 +41,8 @@ impl AwsCluster {
         // Placeholders are all the same, so references between resources must be followed before they are set.
         for machine in &mut self.machines {
             if let Some(mut completed) = filled.machine(&machine.address).cloned() {
-                completed.use_named_images(&machine.agent.of_machine.named_images);
-                machine.agent.of_machine.equipment =
-                    Some(MachineProfile::of(&configuration, &completed));
+                completed.use_named_images(&machine.named_images);
+                machine.equipment = Some(MachineProfile::of(&configuration, &completed));
             }
         }
         let secrets = downloads::secrets(&original, &configuration, &self.secrets);
@@ -78,12 +77,8 @@ impl AwsCluster {
             // Agents search for a tag with the same made-up value.
             (machine.tags, machine.tags_whole) = (completed.tags.clone(), completed.tags_whole);
             machine.scaling_group.clone_from(&completed.scaling_group);
-            let unknown_tags = &completed.agent.of_machine.unknown_tags;
-            machine
-                .agent
-                .of_machine
-                .unknown_tags
-                .clone_from(unknown_tags);
+            let unknown_tags = &completed.unknown_tags;
+            machine.unknown_tags.clone_from(unknown_tags);
             let data = &completed.user_data;
             if !machine.user_data.unknown.is_empty() {
                 let text = data.text.clone();

@@ -2,9 +2,6 @@
 
 mod parse;
 
-use std::collections::BTreeSet;
-use std::path::PathBuf;
-
 use rehearse_hcl::source::{Site, Source};
 use rehearse_hcl::value::Value;
 use rehearse_nomad::spec::{PLACEHOLDER, Role};
@@ -14,13 +11,11 @@ use self::parse::{as_written, parse_file};
 use super::places::TextOrigins;
 use super::script::WrittenFile;
 use super::services::{self, SystemdService, config_paths};
-use crate::aws::roles::source::RoleSource;
 
 /// The agent's configuration of one machine: all files, merged as Nomad does it.
 #[derive(Clone, Debug, Default)]
 pub struct MergedAgentConfig {
     files: Vec<ParsedFile>,
-    pub(crate) of_machine: MachineFacts,
     /// Files that look like the agent's but do not parse.
     pub unreadable: Vec<UnparsedAgentFile>,
     /// Files of the agent that a later command changes, so their content is unknown: path, line of the
@@ -34,23 +29,6 @@ pub struct MergedAgentConfig {
     pub has_consul: bool,
     /// The texts with which the Consul agent looks for others in a cloud (`provider=aws ...`).
     pub consul_joins: Vec<String>,
-}
-
-/// Private fields of a [`Machine`](crate::aws::PlannedMachine). They are stored with its agent because users can construct a
-/// `Machine`, so it cannot get one itself.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct MachineFacts {
-    /// The tags whose values are unknown.
-    pub(crate) unknown_tags: BTreeSet<String>,
-    pub(crate) role_source: RoleSource,
-    /// The patterns with which its image is searched.
-    pub(crate) image_names: Vec<String>,
-    pub(crate) named_images: crate::aws::machines::named_images::NamedImages,
-    /// The folder of its configuration.
-    pub(crate) folder: PathBuf,
-    /// Its VPC, if no other one can be reached from there.
-    pub(crate) vpc: Option<String>,
-    pub(crate) equipment: Option<crate::aws::machines::profile::MachineProfile>,
 }
 
 /// A file of the agent that cannot be parsed.
