@@ -3,7 +3,7 @@
 //!
 //! - `render/` reads the jobs that `--render` makes of a copy of the files (`tree_copy.rs`).
 //! - `since.rs` selects the jobs that a change has touched, and `unfollowed.rs` sorts the other changed files, with
-//!   the help of `inputs.rs`. `tracked_artifacts.rs` finds the artifacts that come from the tree.
+//!   the help of `inputs.rs` and `code.rs`. `tracked_artifacts.rs` finds the artifacts that come from the tree.
 //! - `outcomes.rs` creates each job's result before any cluster exists.
 //! - `plan.rs` plans the runs, and `run_queue.rs` decides which comes next.
 //! - `kept_jobs.rs` keeps the jobs between runs, and `stragglers.rs` moves some to a second cluster.
