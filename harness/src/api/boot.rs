@@ -78,5 +78,10 @@ fn refuse_own_agents(request: &ClusterRequest) -> Result<(), Failure> {
             "the Terraform configuration decides how many agents there are: leave out `servers` and `clients`",
         ));
     }
+    if !request.client_data.is_empty() {
+        return Err(Failure::input(
+            "the Terraform configuration decides what the clients have: call `host_volume` and `client_files` on a `Job`",
+        ));
+    }
     Ok(())
 }

@@ -1,19 +1,23 @@
 //! The methods of a cluster that need jobs and faults. Its own crate knows neither.
 
+use std::borrow::Borrow;
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
+use std::net::SocketAddr;
 use std::time::Duration;
 
-use rehearse_cluster::cluster::ClusterInternals as _;
+use rehearse_cluster::cluster::{ClusterInternals as _, Listener};
 use rehearse_cluster::local::{LocalCluster, StateRoot};
 use rehearse_cluster::progress::ProgressReporter;
 use rehearse_cluster::{Agent, Cluster};
+use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::poll::eventually;
 use rehearse_scenario::fault::Fault;
 use rehearse_scenario::pick::AgentSelector;
 use rehearse_scenario::probe::drained;
 use rehearse_scenario::runner::{self, UndoScope};
 
+use super::background::{listen, reopen};
 use super::deployment::{failed, servers, working_agents};
 use super::launch::deploy;
 use super::test_host::{for_test, noting_load};
@@ -63,13 +67,13 @@ pub trait ClusterExt: Sealed {
     ///
     /// # Errors
     /// If this cluster does not support the fault, or it had no effect that could be seen.
-    async fn inject(&self, fault: Fault, agent: Agent<'_>) -> Result<(), Failure>;
+    async fn inject<'c>(&self, fault: Fault, agent: impl Borrow<Agent<'c>>) -> Result<(), Failure>;
 
     /// Drains a client, and waits until its tasks have ended. [`Deployment::settled`] waits for their replacements.
     ///
     /// # Errors
     /// If they have not within 180 s.
-    async fn drain(&self, client: Agent<'_>) -> Result<(), Failure>;
+    async fn drain<'c>(&self, client: impl Borrow<Agent<'c>>) -> Result<(), Failure>;
 
     /// Undoes all faults, and waits until all servers vote and all clients are ready.
     ///
@@ -90,6 +94,13 @@ pub trait ClusterExt: Sealed {
     /// # Errors
     /// If no port can be opened.
     fn proxy_env(&self) -> Result<BTreeMap<&'static str, String>, Failure>;
+
+    /// Returns an address at which tasks reach this TCP port of 127.0.0.1, e.g. a mock in the test's own process. It works
+    /// until the cluster is dropped, also in a closed network, which it opens for nothing else.
+    ///
+    /// # Errors
+    /// If the agents' image lacks this project's tools, or Docker cannot run them.
+    async fn expose_host_port(&self, port: u16) -> Result<SocketAddr, Failure>;
 }
 
 impl ClusterExt for Cluster {
@@ -121,8 +132,10 @@ impl ClusterExt for Cluster {
         .await
     }
 
-    async fn inject(&self, fault: Fault, agent: Agent<'_>) -> Result<(), Failure> {
+    async fn inject<'c>(&self, fault: Fault, agent: impl Borrow<Agent<'c>>) -> Result<(), Failure> {
+        let agent = *agent.borrow();
         check_fault(self.target(), fault).await.map_err(for_test)?;
+        self.changes().record_fault(agent.name(), fault.name());
         let on = AgentSelector::Named(vec![agent.name().clone()]);
         let injected = runner::inject_and_keep(&with_journal(self).await?, fault, &on).await;
         if matches!(fault, Fault::Isolate | Fault::Partition | Fault::Detach) {
@@ -131,7 +144,8 @@ impl ClusterExt for Cluster {
         injected.map(drop).map_err(Failure::environment)
     }
 
-    async fn drain(&self, client: Agent<'_>) -> Result<(), Failure> {
+    async fn drain<'c>(&self, client: impl Borrow<Agent<'c>>) -> Result<(), Failure> {
+        let client = *client.borrow();
         self.inject(Fault::Drain, client).await?;
         let agents = working_agents(self).await?;
         let within = self.engine().slowness.allowed(DRAINED_WITHIN);
@@ -173,8 +187,7 @@ impl ClusterExt for Cluster {
     }
 
     fn proxy_env(&self) -> Result<BTreeMap<&'static str, String>, Failure> {
-        // No job has an empty ID.
-        let address = match self.changes().balancers.entry(Default::default()) {
+        let address = match self.changes().listeners.entry(Listener::ApiProxy) {
             Entry::Occupied(running) => running.get().0,
             Entry::Vacant(slot) => {
                 let proxy = ApiProxy::start(self.inner())?;
@@ -182,6 +195,19 @@ impl ClusterExt for Cluster {
             }
         };
         Ok(ApiProxy::variables(self.inner(), address))
+    }
+
+    async fn expose_host_port(&self, port: u16) -> Result<SocketAddr, Failure> {
+        let cluster = self.handle();
+        let open = async move {
+            let exposed = reopen(&cluster).await?.expose_host_port(port).await;
+            let exposed = exposed.map_err(|error| {
+                let why = with_causes(error.as_ref());
+                Failure::environment(format!("tasks cannot reach port {port} of the test: {why}"))
+            })?;
+            Ok((exposed.address, exposed))
+        };
+        listen(self, Listener::HostPort(port), Box::pin(open)).await
     }
 }
 

@@ -1,6 +1,7 @@
 //! A job on a test's cluster.
 
 use std::collections::BTreeSet;
+use std::fmt;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,11 +16,12 @@ use rehearse_nomad::exit::Exit;
 use rehearse_nomad::poll::{PollOutcome, eventually};
 use rehearse_nomad::spelling::suggest;
 use rehearse_nomad::target::AgentState;
-use rehearse_scenario::job::JobName;
 use rehearse_scenario::job::adapt::json::{list, ports};
+use rehearse_scenario::job::{JobName, JobSettingLocations};
 use rehearse_scenario::probe::own_services::open_port;
 use rehearse_scenario::probe::wait_until_whole;
 use serde_json::Value;
+use tokio::sync::watch;
 use tokio::task::JoinSet;
 
 use super::job::DEFAULT_TIMEOUT;
@@ -47,12 +49,30 @@ pub(super) const INTERVAL: Duration = Duration::from_millis(100);
 /// Each method asks Nomad, so the value follows all versions of the job. Dropping it does not stop the job.
 ///
 /// It borrows nothing, and works until its [`Cluster`] is dropped.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub struct Deployment {
     pub(super) cluster: Arc<Cluster>,
     pub(super) name: JobName,
     pub(super) changes: Vec<String>,
     pub(super) timeout: Duration,
+    /// Copies share it, so that a running [`Traffic`](crate::Traffic) learns of a rollout.
+    pub(super) newest: watch::Sender<JobVersion>,
+}
+
+/// What a diagnosis needs of one version of a job.
+#[derive(Clone)]
+pub(super) struct JobVersion {
+    pub(super) job: Value,
+    pub(super) lines: JobSettingLocations,
+}
+
+impl fmt::Debug for Deployment {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Deployment")
+            .field("cluster", &self.cluster)
+            .field("name", &self.name)
+            .finish_non_exhaustive()
+    }
 }
 
 pub(super) fn failed(why: impl ToString) -> Failure {
@@ -69,10 +89,21 @@ fn port_labels(job: &Value) -> BTreeSet<String> {
 
 impl Deployment {
     pub(super) async fn find(cluster: &Cluster, written: &str) -> Result<Self, Failure> {
-        let jobs = all_jobs(&servers(cluster).await?).await?;
+        let servers = servers(cluster).await?;
+        let name = find_job(written, &all_jobs(&servers).await?)?;
+        let id = &name.id;
+        let read = |api: Api| async move { api.job_whole(id).await };
+        let version = JobVersion {
+            job: servers
+                .in_namespace(&name.namespace)
+                .ask_leader(read)
+                .await?,
+            lines: JobSettingLocations::default(),
+        };
         Ok(Self {
             cluster: Arc::new(cluster.handle()),
-            name: find_job(written, &jobs)?,
+            name,
+            newest: watch::Sender::new(version),
             changes: Vec::new(),
             timeout: DEFAULT_TIMEOUT,
         })

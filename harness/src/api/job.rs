@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use rehearse_cluster::local::ClientData;
 use rehearse_nomad::spelling::suggest;
 use rehearse_scenario::accept::{Acceptance, ConcernKind};
 use rehearse_scenario::job::adapt::{NomadVariables, ParsedJob};
@@ -46,8 +47,7 @@ pub struct Job {
     accepted: Vec<String>,
     policies: Vec<PathBuf>,
     programs: BTreeMap<String, PathBuf>,
-    volume_clients: BTreeMap<String, Vec<String>>,
-    client_files: BTreeMap<String, PathBuf>,
+    client_data: ClientData,
 }
 
 impl Job {
@@ -65,8 +65,7 @@ impl Job {
             accepted: Vec::new(),
             policies: Vec::new(),
             programs: BTreeMap::new(),
-            volume_clients: BTreeMap::new(),
-            client_files: BTreeMap::new(),
+            client_data: ClientData::default(),
         }
     }
 
@@ -83,14 +82,13 @@ impl Job {
 
     /// Says which clients have a host volume, e.g. `&["client-1"]` or `&["all"]`.
     pub fn host_volume(mut self, name: impl Into<String>, clients: &[&str]) -> Self {
-        let clients = clients.iter().map(ToString::to_string).collect();
-        self.volume_clients.insert(name.into(), clients);
+        self.client_data.add_volume(name.into(), clients);
         self
     }
 
     /// Gives the clients a copy of a file or folder. `target` is its path there, or the name of a host volume.
     pub fn client_files(mut self, target: impl Into<String>, path: impl Into<PathBuf>) -> Self {
-        self.client_files.insert(target.into(), path.into());
+        self.client_data.add_files(&target.into(), path.into());
         self
     }
 
@@ -208,13 +206,8 @@ impl Job {
                 .accepted
                 .extend(ids.map(|id| ConcernKind::StandIn.of(&id)));
         }
-        all.production
-            .volume_clients
-            .extend(self.volume_clients.clone());
         all.production.facts.extend_from_slice(&self.facts);
-        for (target, path) in &self.client_files {
-            all.add_files(target, path)?;
-        }
+        all.add_client_data(self.client_data.clone())?;
         for id in jobs.iter().filter_map(|job| job.file.id()) {
             for path in &self.policies {
                 if let Some(warning) = all.add_policy(&id, path)? {

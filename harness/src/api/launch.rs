@@ -15,7 +15,7 @@ use rehearse_scenario::job::adapt::FittedJob;
 use rehearse_scenario::job::adapt::json::text_or;
 use rehearse_scenario::report::Verdict;
 
-use super::deployment::{INTERVAL, failed, servers};
+use super::deployment::{INTERVAL, JobVersion, failed, servers};
 use super::job::{Job, read_all};
 use super::test_host::{for_test, noting_load, print};
 use crate::deploy::launch::JobCluster;
@@ -106,6 +106,10 @@ async fn run(
     let mut deployment = cluster.job(&name.qualified()).await?;
     let differences = adapted.fitted.changes.differences();
     deployment.changes = differences.iter().map(ToString::to_string).collect();
+    deployment.newest.send_replace(JobVersion {
+        job: adapted.fitted.job,
+        lines: adapted.lines,
+    });
     Ok(deployment.with_timeout(job.timeout))
 }
 
@@ -225,7 +229,9 @@ impl Deployment {
     pub async fn roll_out(&self, job: impl Into<Job>) -> Result<Deployment, Failure> {
         let id = self.id();
         let old = self.api().await?.job(id).await?.version;
-        let next = deploy(self.cluster()?, job.into(), Some(&self.name)).await?;
+        let mut next = deploy(self.cluster()?, job.into(), Some(&self.name)).await?;
+        self.newest.send_replace(next.newest.borrow().clone());
+        next.newest = self.newest.clone();
         let new = self.api().await?.job(id).await?.version;
         if new == old {
             return Err(Failure::input(format!(

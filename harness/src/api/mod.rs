@@ -1,6 +1,7 @@
 //! What tests call. Each part turns its arguments into the calls that the command makes, and a result that has not
 //! passed into an error.
 
+mod background;
 #[cfg_attr(not(feature = "terraform"), path = "no_boot.rs")]
 mod boot;
 mod cluster;
@@ -10,6 +11,7 @@ mod instance;
 mod job;
 mod launch;
 mod outcome;
+mod output_wait;
 mod rehearsal;
 #[cfg(feature = "scenario-tests")]
 pub mod scenario_tests;

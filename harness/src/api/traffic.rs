@@ -1,27 +1,32 @@
 //! Sends requests to all instances of a deployment, while the test does something else.
 
 use std::net::{Ipv4Addr, SocketAddr};
-use std::sync::LazyLock;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-use rehearse_cluster::Cluster;
-use rehearse_cluster::cluster::ClusterInternals as _;
-use rehearse_cluster::local::{LocalCluster, StateRoot};
-use rehearse_scenario::runner::BusyWatch;
-use rehearse_scenario::workload::{RequestOrigin, RunningWorkload, route};
+use rehearse_cluster::cluster::{ClusterInternals as _, Listener};
+use rehearse_cluster::local::LocalCluster;
+use rehearse_scenario::job::{JobsAtStart, ScenarioJob, ScenarioJobs};
+use rehearse_scenario::runner::{BusyWatch, RunRequest, WatchedTraffic};
+use rehearse_scenario::workload::load_balancer;
 use tokio::net::TcpListener;
-use tokio::runtime::{Builder, Runtime};
 
+use super::background::{in_background, listen, reopen};
+use super::deployment::JobVersion;
 use super::test_host::print;
+use crate::excerpt::may_be_secret;
 use crate::host::test_inputs;
 use crate::{Deployment, Failure};
 
 /// Requests that are being sent. Dropping this ends them.
 #[must_use = "only `stop` says whether requests were lost"]
 pub struct Traffic {
-    running: RunningWorkload,
+    running: WatchedTraffic,
+    target: LocalCluster,
     machine: BusyWatch,
-    cluster: Cluster,
+    began: Instant,
+    of: Deployment,
+    /// The job at the start.
+    first: JobVersion,
 }
 
 /// What has happened to the requests of a [`Traffic`].
@@ -32,6 +37,7 @@ pub struct TrafficReport {
     lost: u64,
     longest_gap: Duration,
     was_busy: bool,
+    cause: Option<String>,
 }
 
 impl Deployment {
@@ -42,12 +48,24 @@ impl Deployment {
     /// # Errors
     /// If the job has no such port, or has it in several groups.
     pub async fn traffic(&self, port: &str, path: &str) -> Result<Traffic, Failure> {
+        let cluster = self.cluster()?.handle();
+        let first = self.newest.borrow().clone();
+        let request = self.request_since(&first);
+        let (job, port, path) = (self.name.clone(), port.to_owned(), path.to_owned());
+        let began = Instant::now();
+        let (running, target) = in_background(Box::pin(async move {
+            let target = reopen(&cluster).await?;
+            let started = WatchedTraffic::start(&target, &request, &job, &port, path).await;
+            Ok((started.map_err(Failure::input)?, target))
+        }))
+        .await?;
         Ok(Traffic {
-            running: self
-                .route(port, RequestOrigin::Get(path.to_owned()))
-                .await?,
+            running,
+            target,
             machine: BusyWatch::start(&test_inputs()),
-            cluster: self.cluster()?.handle(),
+            began,
+            of: self.clone(),
+            first,
         })
     }
 
@@ -58,70 +76,75 @@ impl Deployment {
     /// # Errors
     /// As for [`Deployment::traffic`].
     pub async fn load_balancer(&self, port: &str) -> Result<SocketAddr, Failure> {
-        let key = [self.name.qualified(), port.to_owned()];
-        if let Some((address, _)) = self.cluster()?.changes().balancers.get(&key) {
-            return Ok(*address);
-        }
-        let listener = in_background(TcpListener::bind((Ipv4Addr::LOCALHOST, 0))).await?;
-        let listener = listener.map_err(Failure::environment)?;
-        let address = listener.local_addr().map_err(Failure::environment)?;
-        let running = self.route(port, RequestOrigin::From(listener)).await?;
-        let balancers = &mut self.cluster()?.changes().balancers;
-        Ok(balancers
-            .entry(key)
-            .or_insert((address, Box::new(running)))
-            .0)
-    }
-
-    async fn route(&self, port: &str, requests: RequestOrigin) -> Result<RunningWorkload, Failure> {
         let cluster = self.cluster()?.handle();
-        let job = self.name.clone();
-        let port = port.to_owned();
-        in_background(async move {
-            // The cluster's own connections belong to the test's runtime.
-            let root = StateRoot::new(&cluster.setup().environment.state_root);
-            let opened =
-                LocalCluster::open(cluster.name(), &root, cluster.setup().connect().await?).await?;
-            route(&opened, &job, &port, requests)
-                .await
-                .map_err(Failure::input)
-        })
-        .await?
+        let (job, port) = (self.name.clone(), port.to_owned());
+        let key = Listener::LoadBalancer {
+            job: job.qualified(),
+            port: port.clone(),
+        };
+        let open = async move {
+            let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await;
+            let listener = listener.map_err(Failure::environment)?;
+            let address = listener.local_addr().map_err(Failure::environment)?;
+            let running = load_balancer(&reopen(&cluster).await?, &job, &port, listener).await;
+            Ok((address, running.map_err(Failure::input)?))
+        };
+        listen(&self.cluster, key, Box::pin(open)).await
     }
-}
 
-/// A test may block its own runtime, and would then miss an outage.
-async fn in_background<T: Send + 'static>(
-    work: impl Future<Output = T> + Send + 'static,
-) -> Result<T, Failure> {
-    static RUNTIME: LazyLock<std::io::Result<Runtime>> = LazyLock::new(|| {
-        Builder::new_multi_thread()
-            .worker_threads(2)
-            .enable_all()
-            .build()
-    });
-    let runtime = RUNTIME.as_ref().map_err(Failure::environment)?;
-    runtime.spawn(work).await.map_err(Failure::environment)
+    /// Describes the job for a diagnosis: this version, and the newest one if that is another.
+    fn request_since(&self, first: &JobVersion) -> RunRequest {
+        let newest = self.newest.borrow().clone();
+        let next = (newest.job != first.job).then_some(newest.job);
+        let clients = self.cluster.clients().count();
+        let job = ScenarioJob::new(first.job.clone(), next, &[], clients);
+        RunRequest {
+            scenario_jobs: Some(ScenarioJobs {
+                jobs: vec![job.with_lines(first.lines.clone(), newest.lines)],
+                at_start: JobsAtStart::Running,
+                ..ScenarioJobs::default()
+            }),
+            secrets: self.cluster.changes().secrets.clone(),
+            may_be_secret,
+            ..RunRequest::default()
+        }
+    }
 }
 
 impl Traffic {
-    /// Asks each instance a last time, waits for all answers, and prints why requests were lost, and whether this
-    /// machine was too busy.
+    /// Asks each instance a last time, waits for all answers, and prints [why requests were lost](TrafficReport::cause),
+    /// and whether this machine was too busy.
     ///
     /// # Errors
     /// If the requests could not be counted. Lost ones are no error.
     pub async fn stop(self) -> Result<TrafficReport, Failure> {
-        let outcome = self.running.stop().await;
-        let mut text = outcome.summary;
+        for fault in &self.of.cluster.changes().faults {
+            if fault.at >= self.began {
+                self.running
+                    .record_fault(fault.at, &fault.agent, fault.name);
+            }
+        }
+        let request = self.of.request_since(&self.first);
+        let stopping = async move { Ok(self.running.stop(&self.target, &request).await) };
+        let (outcome, explained) = in_background(Box::pin(stopping)).await?;
+        let cause = explained.map(|(cause, details)| {
+            let lines = [vec![cause], details].concat();
+            self.of.redacted(lines.join("\n"))
+        });
+
+        let mut lines = Vec::from_iter(cause.clone());
+        lines.push(outcome.summary);
         for breach in outcome.breaches {
-            text += &format!("\n{}", breach.what);
+            // It is the cause, if no better one was found.
+            if !lines.contains(&breach.what) {
+                lines.push(breach.what);
+            }
         }
         let busy = self.machine.stop().await;
-        if let Some(busy) = &busy {
-            text += &format!("\nnote: {busy}");
-        }
-        self.cluster.changes().secrets.hide(&mut text);
+        lines.extend(busy.iter().map(|busy| format!("note: {busy}")));
+        let text = self.of.redacted(lines.join("\n"));
         print(&text);
+
         let value = |name| match outcome.measures.iter().find(|measure| measure.name == name) {
             Some(measure) => Ok(measure.value as u64),
             None => Err(Failure::environment(text.as_str())),
@@ -131,6 +154,7 @@ impl Traffic {
             lost: value("requests_lost")?,
             longest_gap: Duration::from_millis(value("service_gap_ms")?),
             was_busy: busy.is_some(),
+            cause,
         })
     }
 }
@@ -144,6 +168,12 @@ impl TrafficReport {
     /// Returns how many did not, including those for which there was no instance.
     pub fn lost(&self) -> u64 {
         self.lost
+    }
+
+    /// Returns why requests were lost, as `rehearse job test` says it: the cause, and then the line of the job file. Its
+    /// words may change.
+    pub fn cause(&self) -> Option<&str> {
+        self.cause.as_deref()
     }
 
     /// Returns the longest time in which no instance answered.

@@ -132,6 +132,16 @@ impl UserJobFiles {
         request: &ClusterRequest,
         others: &[UserJob],
     ) -> Vec<Result<(), Failure>> {
+        self.given.of_cluster = request.client_data.clone();
+        let is_used = |volume: &String| {
+            self.jobs
+                .iter()
+                .any(|job| job.profile().volumes.contains(volume))
+        };
+        self.given
+            .of_cluster
+            .volumes
+            .retain(|volume, _| is_used(volume));
         let production = &mut self.given.production;
         production.has_client_count = request.fixed_count(Role::Client).is_some();
         production.has_client_arch = request.names_client_arch();

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
 use std::time::Duration;
 
-use rehearse_cluster::local::LocalCluster;
+use rehearse_cluster::local::{ClientData, LocalCluster, clients_of_volumes};
 use rehearse_jobspec::jobspec::{self, Values};
 use rehearse_nomad::client::types::{Job, JobRegistered};
 use rehearse_nomad::client::{Api, ApiError, Query};
@@ -13,7 +13,6 @@ use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::escape;
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::spec::Pull;
-use rehearse_nomad::spelling::suggest;
 use rehearse_nomad::target::Target as _;
 use rehearse_plan::job_check::unrendered;
 use rehearse_scenario::accept::Criteria;
@@ -119,6 +118,8 @@ pub struct JobInputs {
     /// Values of the file's variables.
     pub values: Values,
     pub production: ProductionFacts,
+    /// What the clients have got at their start.
+    pub of_cluster: ClientData,
     /// Why a job that needs a stand-in is refused, as a part of the message.
     pub no_stand_ins: Option<&'static str>,
     /// For jobs that start outside of a scenario, and for those of a test.
@@ -149,27 +150,6 @@ impl JobInputs {
         secrets
     }
 
-    /// Returns the clients of each host volume. `all` stands for all of them.
-    fn clients_of_volumes(
-        &self,
-        site: &JobCluster<'_>,
-    ) -> Result<BTreeMap<String, Vec<String>>, Failure> {
-        let clients = super::nodes(site.target).into_iter();
-        let clients: Vec<String> = clients.map(|agent| agent.name.to_string()).collect();
-        let mut all = self.production.volume_clients.clone();
-        for (volume, named) in &mut all {
-            if named == &["all"] {
-                named.clone_from(&clients);
-            } else if let Some(name) = named.iter().find(|name| !clients.contains(name)) {
-                let hint = suggest(name, clients.iter().map(String::as_str));
-                return Err(Failure::input(format!(
-                    "`--host-volume {volume}`: there is no client `{name}`{hint}"
-                )));
-            }
-        }
-        Ok(all)
-    }
-
     /// Reads an ACL policy for a job. Returns a warning if Nomad's own command would refuse the file.
     pub fn add_policy(
         &mut self,
@@ -193,32 +173,11 @@ impl JobInputs {
         Ok(warning)
     }
 
-    /// Gives the clients a copy of a file or folder. `target` is its path there, or the name of a host volume.
-    pub fn add_files(&mut self, target: &str, local: &std::path::Path) -> Result<(), Failure> {
-        let target = target.trim_end_matches('/');
-        let is_path = target.starts_with('/') && target.split('/').all(|part| part != "..");
-        let is_volume = !target.contains('/') && !target.trim_matches('.').is_empty();
-        let problem = match local.metadata() {
-            _ if !is_path && !is_volume => {
-                "expected a path below `/`, or the name of a host volume".to_owned()
-            }
-            Err(error) => format!("cannot read `{}`: {error}", local.display()),
-            Ok(found) if is_volume && !found.is_dir() => {
-                format!(
-                    "a host volume needs a directory, and `{}` is none",
-                    local.display()
-                )
-            }
-            Ok(_) => {
-                self.production
-                    .files
-                    .insert(target.to_owned(), local.to_owned());
-                return Ok(());
-            }
-        };
-        Err(Failure::input_line(&format!(
-            "`--client-files {target}=...`: {problem}"
-        )))
+    pub fn add_client_data(&mut self, data: ClientData) -> Result<(), Failure> {
+        data.check_files()?;
+        self.production.volume_clients.extend(data.volumes);
+        self.production.files.extend(data.files);
+        Ok(())
     }
 
     /// Returns what a cluster offers, together with what the user has said about production.
@@ -230,10 +189,15 @@ impl JobInputs {
         for name in &self.supporting_services {
             offer.add_service(name);
         }
-        offer.production = ProductionFacts {
-            volume_clients: self.clients_of_volumes(site)?,
-            ..self.production.clone()
-        };
+        offer.production = self.production.clone();
+        let mut files = self.of_cluster.files.clone();
+        files.append(&mut offer.production.files);
+        offer.production.files = files;
+        let clients = super::nodes(site.target).into_iter();
+        let clients: Vec<String> = clients.map(|agent| agent.name.to_string()).collect();
+        let mut volumes = self.of_cluster.volumes.clone();
+        volumes.append(&mut offer.production.volume_clients);
+        offer.production.volume_clients = clients_of_volumes(&volumes, &clients)?;
         Ok(offer)
     }
 }
@@ -362,18 +326,11 @@ pub(super) async fn provide_files(
     files: &UserJobFiles,
 ) -> Result<(), Failure> {
     for (target, local) in &files.given.production.files {
-        let mut copies = vec![(adapt::place_of_copy(target), true)];
         let mut jobs = files.jobs.iter().filter_map(|job| job.file.to_json());
-        if target.starts_with('/') && jobs.any(|job| !ParsedJob::of(job).programs().is_empty()) {
-            copies.push((target.clone(), false));
-        }
-        for (path, is_shared) in copies {
-            let copied = site.target.copy_to_clients(local, &path, is_shared).await;
-            copied.map_err(|error| {
-                let why = rehearse_nomad::causes::with_causes(error.as_ref());
-                Failure::input_line(&format!("`--client-files {target}=...`: {why}"))
-            })?;
-        }
+        let has_programs = jobs.any(|job| !ParsedJob::of(job).programs().is_empty());
+        site.target
+            .provide_files(target, local, has_programs)
+            .await?;
     }
     Ok(())
 }

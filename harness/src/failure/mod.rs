@@ -14,7 +14,8 @@ use rehearse_cluster::engine::EngineError;
 use rehearse_cluster::engine::companion::CompanionError;
 use rehearse_cluster::local::snapshot::SnapshotError;
 use rehearse_cluster::local::{
-    ClusterFolderError, ClusterUnreachable, LifecycleError, OpenError, SweepError, UpError,
+    ClientDataError, ClusterFolderError, ClusterUnreachable, LifecycleError, OpenError, SweepError,
+    UpError,
 };
 use rehearse_nomad::client::ApiError;
 use rehearse_nomad::exit::Exit;
@@ -241,11 +242,18 @@ impl From<ApiError> for Failure {
     }
 }
 
+impl From<ClientDataError> for Failure {
+    fn from(error: ClientDataError) -> Self {
+        Self::input_line(&error.to_string())
+    }
+}
+
 impl From<StartError> for Failure {
     fn from(error: StartError) -> Self {
         match error {
             StartError::Connect(error) => error.into(),
             StartError::Up(error) => error.into(),
+            StartError::SharedTwice => Self::input(error),
             _ => Self::environment(error),
         }
     }
@@ -306,7 +314,9 @@ impl From<UpError> for Failure {
                 _ => Exit::WrongInput,
             },
             UpError::Snapshot(SnapshotError::NoAccess(_)) => Exit::NotUp,
-            UpError::Snapshot(_) | UpError::CloseNetwork(_) => Exit::WrongInput,
+            UpError::Snapshot(_) | UpError::CloseNetwork(_) | UpError::ClientData(_) => {
+                Exit::WrongInput
+            }
             UpError::Died { .. } | UpError::NotReady { .. } | UpError::RefusedSetting(_) => {
                 Exit::NotUp
             }

@@ -28,6 +28,7 @@ mod laptop;
 mod lasting_faults;
 mod leftovers;
 mod library;
+mod library_jobs;
 mod live;
 mod matrix;
 #[path = "../needs/mod.rs"]

@@ -4,6 +4,9 @@
 //! Then it answers [`CONNECTED`] and passes all bytes on, or [`FAILED`] or [`REFUSED`] with the reason.
 //!
 //! `relay --stdio`, in the same container, brings it callers through a tunnel on its standard input and output.
+//!
+//! `relay --expose` is the other direction: it opens a port for tasks, and passes their connections into such a tunnel.
+//! It first writes [`HELLO`] and the port's number.
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
@@ -16,7 +19,7 @@ use ipnet::Ipv4Net;
 use rehearse_jobspec::clock;
 use rehearse_jobspec::relay::{CONNECTED, FAILED, HELLO, REFUSED};
 use sha2::{Digest as _, Sha256};
-use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
+use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader, Join};
 use tokio::net::unix::pipe;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::timeout;
@@ -30,6 +33,8 @@ pub const FOLDER: &str = "/etc/rehearse";
 pub const SECRET_FILE: &str = "/etc/rehearse/relay.secret";
 /// The argument that makes it the far end of a tunnel.
 pub const STDIO: &str = "--stdio";
+/// The argument that makes it the near end of a tunnel.
+pub const EXPOSE: &str = "--expose";
 
 const LINE_MAX: u64 = 256;
 /// How long a caller may take to send its line, and a task to accept. Callers have shorter limits of their own.
@@ -48,6 +53,10 @@ pub fn run(args: &[String]) -> ExitCode {
     crate::allow_all_open_files();
     if args == [STDIO] {
         let served = task::runtime().and_then(|runtime| runtime.block_on(serve_tunnel()));
+        return crate::tools::report(served.map(|()| String::new()));
+    }
+    if args == [EXPOSE] {
+        let served = task::runtime().and_then(|runtime| runtime.block_on(expose()));
         return crate::tools::report(served.map(|()| String::new()));
     }
     let Some(Ok(network)) = args.first().map(|text| text.parse()) else {
@@ -76,20 +85,48 @@ async fn serve_tunnel() -> io::Result<()> {
         }
     };
     timeout(WAIT_MAX, listening).await?;
+    let served = tunnel::serve(stdio()?, relay).await;
+    served.map_err(io::Error::other)
+}
+
+/// Ends with its standard input.
+async fn expose() -> io::Result<()> {
+    let listener = TcpListener::bind((Ipv4Addr::UNSPECIFIED, 0)).await?;
+    let mut stream = stdio()?;
+    stream.write_u8(HELLO).await?;
+    stream.write_u16(listener.local_addr()?.port()).await?;
+    let (near_end, connection) = tunnel::NearEnd::with_connection(stream).await?;
+    task::spawn(async move {
+        loop {
+            let caller = accept(&listener).await;
+            let near_end = near_end.clone();
+            // The caller sees every error as a closed connection.
+            task::spawn(async move { near_end.open().await?.carry(caller).await });
+        }
+    });
+    connection.await.map_err(io::Error::other)
+}
+
+fn stdio() -> io::Result<Join<pipe::Receiver, pipe::Sender>> {
     let input = pipe::Receiver::from_owned_fd(io::stdin().as_fd().try_clone_to_owned()?)?;
     let output = pipe::Sender::from_owned_fd(io::stdout().as_fd().try_clone_to_owned()?)?;
-    let served = tunnel::serve(tokio::io::join(input, output), relay).await;
-    served.map_err(io::Error::other)
+    Ok(tokio::io::join(input, output))
+}
+
+async fn accept(listener: &TcpListener) -> TcpStream {
+    loop {
+        match listener.accept().await {
+            Ok((caller, _)) => return caller,
+            Err(_) => clock::sleep(ACCEPT_AGAIN).await,
+        }
+    }
 }
 
 impl Relay {
     async fn serve(self, listener: TcpListener) -> std::convert::Infallible {
         let relay = Arc::new(self);
         loop {
-            let Ok((caller, _)) = listener.accept().await else {
-                clock::sleep(ACCEPT_AGAIN).await;
-                continue;
-            };
+            let caller = accept(&listener).await;
             let relay = relay.clone();
             // The caller sees every error as a closed connection.
             task::spawn(async move { drop(relay.connect(caller).await) });

@@ -30,14 +30,22 @@ impl NearEnd {
     pub async fn new(
         stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
     ) -> io::Result<Self> {
+        let (near_end, connection) = Self::with_connection(stream).await?;
+        task::spawn(connection);
+        Ok(near_end)
+    }
+
+    /// Also returns the future that uses the stream, and ends with it.
+    pub(crate) async fn with_connection<Stream: AsyncRead + AsyncWrite + Unpin>(
+        stream: Stream,
+    ) -> io::Result<(Self, h2::client::Connection<Stream, Bytes>)> {
         let handshake = h2::client::Builder::new()
             .initial_window_size(STREAM_WINDOW)
             .initial_connection_window_size(TOTAL_WINDOW)
             .max_local_error_reset_streams(None)
             .handshake(stream);
         let (requests, connection) = handshake.await.map_err(io::Error::other)?;
-        task::spawn(connection);
-        Ok(Self(requests))
+        Ok((Self(requests), connection))
     }
 
     /// Returns once the far end has made its connection.
@@ -60,7 +68,7 @@ impl NearEnd {
 }
 
 /// Is the far end, until the stream ends. All connections lead to `target`.
-pub(crate) async fn serve(
+pub async fn serve(
     stream: impl AsyncRead + AsyncWrite + Unpin,
     target: SocketAddr,
 ) -> Result<(), h2::Error> {

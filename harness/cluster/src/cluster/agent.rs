@@ -5,6 +5,7 @@ use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_nomad::target::{AgentInfo, AgentState, ControlError, Target as _};
 
 use super::{Cluster, ClusterInternals as _};
+use crate::local::LocalCluster;
 
 /// One agent of a running cluster.
 #[derive(Clone, Copy, Debug)]
@@ -47,7 +48,7 @@ impl Agent<'_> {
     /// # Errors
     /// [`ControlError`].
     pub async fn kill(&self) -> Result<(), ControlError> {
-        self.cluster.target().kill(self.name()).await
+        self.target_of("kill").kill(self.name()).await
     }
 
     /// Ends its process with SIGTERM.
@@ -55,7 +56,7 @@ impl Agent<'_> {
     /// # Errors
     /// [`ControlError`], also if it did not end within 90 s and was killed.
     pub async fn stop(&self) -> Result<(), ControlError> {
-        self.cluster.target().stop(self.name()).await
+        self.target_of("stop").stop(self.name()).await
     }
 
     /// Starts it again, with the same address and data, and waits until its API answers. A client that finds no server
@@ -76,12 +77,21 @@ impl Agent<'_> {
         }
     }
 
+    /// [Stops](Agent::stop) it, and [starts](Agent::start) it again.
+    ///
+    /// # Errors
+    /// [`ControlError`].
+    pub async fn restart(&self) -> Result<(), ControlError> {
+        self.stop().await?;
+        self.start().await
+    }
+
     /// Freezes its process. Its connections stay open.
     ///
     /// # Errors
     /// [`ControlError`].
     pub async fn pause(&self) -> Result<(), ControlError> {
-        self.cluster.target().pause(self.name()).await
+        self.target_of("pause").pause(self.name()).await
     }
 
     /// Lets a frozen process continue.
@@ -119,7 +129,7 @@ impl Agent<'_> {
         {
             self.cluster.changes().isolated.insert(self.name().clone());
         }
-        self.cluster.target().isolate(self.name(), peers).await
+        self.target_of("isolate").isolate(self.name(), peers).await
     }
 
     /// Undoes [`Agent::isolate`] and [`Agent::isolate_from`].
@@ -137,5 +147,10 @@ impl Agent<'_> {
     /// [`ControlError`].
     pub async fn logs(&self, lines: usize) -> Result<String, ControlError> {
         self.cluster.inner.logs(self.name(), lines).await
+    }
+
+    fn target_of(&self, fault: &'static str) -> &LocalCluster {
+        self.cluster.changes().record_fault(self.name(), fault);
+        self.cluster.target()
     }
 }

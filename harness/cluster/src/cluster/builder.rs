@@ -23,6 +23,11 @@ pub enum StartError {
     /// This machine's architecture is not supported, and no other was chosen.
     #[error("this machine's architecture is not supported (expected amd64, arm64 or s390x)")]
     Arch,
+    /// The test has called [`ClusterBuilder::shared`] again.
+    #[error(
+        "this test already has a shared cluster: drop that one first, or use `start` for the second"
+    )]
+    SharedTwice,
     /// There is no Docker engine.
     #[error(transparent)]
     Connect(#[from] ConnectError),
@@ -41,7 +46,7 @@ impl std::fmt::Debug for StartError {
 impl StartError {
     fn hint(&self) -> Option<String> {
         match self {
-            Self::Arch => None,
+            Self::Arch | Self::SharedTwice => None,
             Self::Connect(error) => error.hint(),
             Self::Up(error) => error.hint(),
         }
@@ -255,6 +260,25 @@ impl ClusterBuilder {
         self
     }
 
+    /// Gives clients an empty host volume, e.g. `&["client-1"]` or `&["all"]`.
+    pub fn host_volume(mut self, name: impl Into<String>, clients: &[&str]) -> Self {
+        self.setup
+            .request
+            .client_data
+            .add_volume(name.into(), clients);
+        self
+    }
+
+    /// Gives the clients a copy of a file or folder. `target` is its path there, or the name of a host volume, which all
+    /// clients get unless [`ClusterBuilder::host_volume`] names some. It needs Docker.
+    pub fn client_files(mut self, target: impl Into<String>, path: impl Into<PathBuf>) -> Self {
+        self.setup
+            .request
+            .client_data
+            .add_files(&target.into(), path.into());
+        self
+    }
+
     /// Puts each agent's data on a file system in memory of this size, so that it can be filled. `None`
     /// leaves the data on the engine's disk.
     pub fn data_size(mut self, size: Option<DataSize>) -> Self {
@@ -320,7 +344,7 @@ impl ClusterBuilder {
     /// fault, the next one gets a new cluster. The cluster is removed a few seconds after the last test.
     ///
     /// # Errors
-    /// [`StartError`].
+    /// [`StartError`], also if the test still has a shared cluster.
     pub async fn shared(mut self) -> Result<Cluster, StartError> {
         // A name only tells shared clusters apart.
         let group = self.choices.name.take();

@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::sync::{MutexGuard, PoisonError};
+use std::time::Instant;
 
 use rehearse_nomad::environment::Environment;
 use rehearse_nomad::secrets::RunSecrets;
@@ -19,18 +20,49 @@ use crate::local::{LocalCluster, store_secrets};
 pub struct Changes {
     /// Whether it may have got a fault.
     pub is_disturbed: bool,
+    /// The faults that it has given to agents.
+    pub faults: Vec<InjectedFault>,
     /// What its logs must not show.
     pub secrets: RunSecrets,
     /// The agents that are cut off from others.
     pub isolated: BTreeSet<AgentName>,
     /// The user's containers that are cut off.
     pub(super) cut_off: Vec<String>,
-    /// The address of each load balancer, and what keeps it running, by job and port.
-    pub balancers: BTreeMap<[String; 2], (SocketAddr, Box<dyn Send>)>,
+    /// The address of each, and what keeps it running.
+    pub listeners: BTreeMap<Listener, (SocketAddr, Box<dyn Send>)>,
     /// The file, the namespace and the ID in that file of each deployed job, by its namespace and ID here.
     pub jobs: BTreeMap<[String; 2], [String; 3]>,
     /// Whether it has dropped the cluster.
     pub has_ended: bool,
+}
+
+pub struct InjectedFault {
+    pub at: Instant,
+    pub agent: AgentName,
+    /// As in scenarios, e.g. `kill`.
+    pub name: &'static str,
+}
+
+impl Changes {
+    pub fn record_fault(&mut self, agent: &AgentName, name: &'static str) {
+        self.faults.push(InjectedFault {
+            at: Instant::now(),
+            agent: agent.clone(),
+            name,
+        });
+    }
+}
+
+/// A port that stays open until the test drops its cluster.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub enum Listener {
+    ApiProxy,
+    LoadBalancer {
+        job: String,
+        port: String,
+    },
+    /// It leads tasks to this port of the test.
+    HostPort(u16),
 }
 
 pub trait ClusterInternals {

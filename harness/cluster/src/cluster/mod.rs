@@ -4,6 +4,7 @@
 mod agent;
 #[warn(missing_docs)]
 mod builder;
+mod claim;
 mod disclosure;
 mod hints;
 mod internals;
@@ -26,7 +27,7 @@ pub use self::agent::Agent;
 pub use self::builder::{ClusterBuilder, StartError};
 pub use self::disclosure::disclose;
 pub use self::hints::with_methods;
-pub use self::internals::{BuilderInternals, Changes, ClusterInternals};
+pub use self::internals::{BuilderInternals, Changes, ClusterInternals, Listener};
 pub use self::setup::{KEEP_CLUSTER, TestClusterSetup};
 use crate::local::{LifecycleError, LocalCluster, StateRoot, block_on, folder_for_test, tear_down};
 use crate::progress::ProgressReporter;
@@ -66,6 +67,7 @@ struct Turn {
     file: File,
     /// Allocations up to this index are those of earlier tests.
     first_index: u64,
+    _claim: claim::Claim,
 }
 
 impl std::fmt::Debug for Cluster {
@@ -114,7 +116,7 @@ impl Cluster {
 
     fn end_handles(&self) {
         self.changes().has_ended = true;
-        self.changes().balancers.clear();
+        self.changes().listeners.clear();
     }
 
     /// A returned `Err` cannot be seen from here, so the logs are written for every test. The test runner shows these

@@ -90,6 +90,8 @@ impl Choices {
             .unwrap_or_else(|| JobNetwork::default_for(request.runtime, Vec::new()));
         request.options.keep = read(variables, KEEP_CLUSTER, parse_switch)?.unwrap_or(false);
         request.options.ephemeral = !request.options.keep;
+        let checked = request.client_data.check_for(&request.spec);
+        checked.map_err(UpError::ClientData)?;
         check_agent_settings(request).map_err(|why| invalid("set_for", why))
     }
 

@@ -16,6 +16,7 @@ use rehearse_nomad::target::Target as _;
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 
+use super::claim::Claim;
 use super::{Cluster, Error, StartError, TestClusterSetup, Turn};
 use crate::docker::AgentRuntime;
 use crate::local::reaper::turn_file;
@@ -36,6 +37,7 @@ pub(super) async fn take_turn(
     if setup.request.options.keep {
         return setup.start().await;
     }
+    let claim = Claim::of_this_test()?;
     // nextest starts a process for each test.
     if std::env::var_os("NEXTEST").is_some() {
         setup.request.owner = OwnerProcess::of_process(std::os::unix::process::parent_id());
@@ -51,7 +53,11 @@ pub(super) async fn take_turn(
         Some((inner, index)) => (Cluster::new(inner, setup), index),
         None => (setup.start().await?, 0),
     };
-    cluster.turn = Some(Turn { file, first_index });
+    cluster.turn = Some(Turn {
+        file,
+        first_index,
+        _claim: claim,
+    });
     Ok(cluster)
 }
 
@@ -79,9 +85,7 @@ async fn lock(setup: &TestClusterSetup) -> io::Result<File> {
         .truncate(false)
         .open(path)?;
     if !files::lock_within(&file, TURN_WITHIN, || {}).await? {
-        return Err(io::Error::other(
-            "it was in use for an hour; a test must drop it before it asks for it again",
-        ));
+        return Err(io::Error::other("it was in use for an hour"));
     }
     Ok(file)
 }

@@ -4,7 +4,11 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 use std::{fs, io};
 
-use super::LocalCluster;
+use rehearse_nomad::agent_config::{place_of_copy, volume_folder};
+use rehearse_nomad::causes::with_causes;
+
+use super::{ClientData, ClientDataError, LocalCluster};
+use crate::docker::archive;
 use crate::engine::AGENT_USER;
 
 type Error = Box<dyn std::error::Error + Send + Sync>;
@@ -13,14 +17,51 @@ type Error = Box<dyn std::error::Error + Send + Sync>;
 const BYTES_MAX: u64 = 1 << 30;
 
 impl LocalCluster {
+    /// Fills the host volumes and the paths of a new cluster.
+    pub(super) async fn provide(&self, data: &ClientData) -> Result<(), ClientDataError> {
+        if self.docker.processes().is_none() {
+            for name in data.all_volumes().into_keys() {
+                // A task may run as any user.
+                let folder = archive::upload(AGENT_USER, &[(&volume_folder(&name), 0o777)], &[]);
+                self.upload_to_clients(folder).await.map_err(|error| {
+                    let why = with_causes(error.as_ref());
+                    ClientDataError::Volume { name, why }
+                })?;
+            }
+        }
+        for (target, local) in &data.files {
+            self.provide_files(target, local, true).await?;
+        }
+        Ok(())
+    }
+
+    /// Copies the files for a path or a host volume to where containers mount them. With `for_programs`, a path also
+    /// gets them itself, where tasks without a container need them.
+    pub async fn provide_files(
+        &self,
+        target: &str,
+        local: &Path,
+        for_programs: bool,
+    ) -> Result<(), ClientDataError> {
+        let failed = |error: Error| ClientDataError::Files {
+            target: target.to_owned(),
+            why: with_causes(error.as_ref()),
+        };
+        let place = place_of_copy(target);
+        self.copy_to_clients(local, &place, true)
+            .await
+            .map_err(failed)?;
+        if for_programs && target.starts_with('/') {
+            self.copy_to_clients(local, target, false)
+                .await
+                .map_err(failed)?;
+        }
+        Ok(())
+    }
+
     /// Copies a file or a folder to this path of all clients. With `is_shared`, any user of a container may change the
     /// copy. Otherwise, only the agent's user has access.
-    pub async fn copy_to_clients(
-        &self,
-        from: &Path,
-        to: &str,
-        is_shared: bool,
-    ) -> Result<(), Error> {
+    async fn copy_to_clients(&self, from: &Path, to: &str, is_shared: bool) -> Result<(), Error> {
         if self.docker.processes().is_some() {
             return Err("the clients are processes, which use the files of this machine".into());
         }
@@ -31,7 +72,10 @@ impl LocalCluster {
         let mask = if is_shared { 0o777 } else { 0o700 };
         let to = Path::new(to.trim_start_matches('/'));
         append(&mut tar, &from.canonicalize()?, to, mask)?;
-        let tar = bytes::Bytes::from(tar.into_inner()?);
+        self.upload_to_clients(tar.into_inner()?.into()).await
+    }
+
+    async fn upload_to_clients(&self, tar: bytes::Bytes) -> Result<(), Error> {
         for client in Vec::from_iter(self.task_runners()) {
             self.upload(&client.name, tar.clone()).await?;
         }

@@ -13,7 +13,7 @@ use rehearse_nomad::twin::{OriginalCluster, Twin};
 use super::as_written::AdoptedMachines;
 use super::companions::CompanionRequest;
 use super::snapshot::Snapshot;
-use super::{BringUpOptions, JobNetwork, UpError};
+use super::{BringUpOptions, ClientData, JobNetwork, UpError};
 use crate::engine::{DEFAULT_VERSION, EngineKind, EngineRequest, release};
 use crate::process::RuntimeChoice;
 
@@ -48,6 +48,7 @@ pub struct ClusterRequest {
     pub job_network: JobNetwork,
     /// Hostnames that lead the tasks of a closed cluster to one of its clients.
     pub client_aliases: BTreeMap<String, AgentName>,
+    pub client_data: ClientData,
     /// Where the logs of an ephemeral cluster go if its process is killed.
     pub log_folder: Option<std::path::PathBuf>,
     /// Why the default release is too old for the command's jobs, scenarios or Terraform files.
@@ -68,6 +69,7 @@ impl fmt::Debug for ClusterRequest {
             .field("runtime", &self.runtime)
             .field("job_network", &self.job_network)
             .field("companions", &self.companions)
+            .field("client_data", &self.client_data)
             .field("subnet", &self.subnet)
             .field("twin", &self.twin)
             .finish_non_exhaustive()
@@ -92,6 +94,7 @@ impl ClusterRequest {
             options: BringUpOptions::default(),
             job_network: JobNetwork::Closed(Vec::new()),
             client_aliases: BTreeMap::new(),
+            client_data: ClientData::default(),
             log_folder: None,
             why_newer: None,
             origin: Vec::new(),
@@ -222,6 +225,7 @@ impl ClusterRequest {
                 .or_default()
                 .extend(settings);
         }
+        self.client_data.add_settings(&mut spec);
         spec
     }
 }

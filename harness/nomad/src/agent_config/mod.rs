@@ -19,6 +19,7 @@
 
 mod adopted;
 pub mod changes;
+mod client_data;
 pub mod companions;
 mod forced;
 mod hcl;
@@ -35,13 +36,14 @@ use semver::Version;
 use crate::spec::{AgentName, AgentPlan, ClusterSpec, RPC_PORT, Role, SERF_PORT};
 use adopted::AgentInCluster;
 pub use adopted::substitutions;
+pub use client_data::{is_copy, place_of_copy, volume_folder, volume_setting};
 pub use forced::AdoptedAgent;
 use hcl::{Tree, expression, list, quote};
 pub use key_fault::doubt;
 pub use key_fault::{KeyFault, KeyFaultKind, fault};
 pub use reported::{ReportedConfig, parse_agent_self};
 pub use reported::{format_duration, is_reported, remove_reported};
-pub(crate) use unusable::{FEWER_CORES, SMALLER_CLIENTS, plain, volume_folder, why_left_out};
+pub(crate) use unusable::{FEWER_CORES, SMALLER_CLIENTS, plain, why_left_out};
 
 /// Folder of the configuration file in a container. Nomad's packages use the same one.
 pub const CONFIG_DIR: &str = "/etc/nomad.d";

@@ -7,7 +7,9 @@ use serde_json::Value;
 
 use super::adopted::{AdoptionChanges, AgentInCluster, ChangedKey};
 use super::hcl::{list, quote};
-use super::{ALLOC_MOUNTS_DIR, CLIENT_COMPUTE_MHZ, CLIENT_DISK_MB, CLIENT_MEMORY_MB, DATA_DIR};
+use super::{
+    ALLOC_MOUNTS_DIR, CLIENT_COMPUTE_MHZ, CLIENT_DISK_MB, CLIENT_MEMORY_MB, volume_folder,
+};
 use crate::setting::SettingPath;
 use crate::spec::{Adopted, ClusterSpec, RPC_PORT, Role, SERF_PORT};
 
@@ -258,11 +260,6 @@ pub(super) fn host_volumes(adopted: &Adopted) -> Vec<(&str, String)> {
 pub(super) fn volume_with_path(key: &str) -> Option<&str> {
     key.strip_prefix("client.host_volume.")?
         .strip_suffix(".path")
-}
-
-/// Returns the folder that a copy of a host volume has here. Nomad does not start if it does not exist.
-pub(crate) fn volume_folder(name: &str) -> String {
-    format!("{DATA_DIR}/volumes/{name}")
 }
 
 /// Returns whether an agent in a container can listen on an address and be reached there.

@@ -63,6 +63,13 @@ impl Subnet {
         self.host(RELAY_HOST)
     }
 
+    pub fn contains(self, address: Ipv4Addr) -> bool {
+        self.overlaps(Self {
+            address,
+            prefix: 32,
+        })
+    }
+
     /// Returns whether the networks have common addresses.
     pub fn overlaps(self, other: Self) -> bool {
         let mask = Self::mask(self.prefix.min(other.prefix));

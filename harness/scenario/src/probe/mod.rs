@@ -52,6 +52,7 @@ use crate::step::{StepContext, fresh};
 pub(crate) use self::added::{ADDED_PROBES, AnyProbe, Probe};
 pub(crate) use self::allocations::evaluation_details;
 pub use self::settled::wait_until_whole;
+pub use self::tasks::output_in;
 pub use crate::job::http_check::HttpCheck;
 
 /// How long a step without a limit waits. Nomad retries an evaluation that went to a lost server after 60 s.

@@ -124,13 +124,20 @@ pub(super) async fn failed(agents: &AgentDirectory, job: &str, count: usize) -> 
 
 pub(super) async fn output(agents: &AgentDirectory, job: &str, contains: &str) -> Seen {
     let all = agents.job_allocations(job).await?;
-    Ok(
-        match newest_with_output(agents, &all, contains, &[]).await {
-            Ok(Some(alloc)) => PollOutcome::Done(format!("`{}` has written it", alloc.name)),
-            Ok(None) => PollOutcome::NotYet("no task has written it".to_owned()),
-            Err(error) => PollOutcome::Silent(error.to_string()),
-        },
-    )
+    Ok(output_in(agents, &all, contains).await)
+}
+
+/// Is done when a task of these allocations has written the text.
+pub async fn output_in(
+    agents: &AgentDirectory,
+    all: &[AllocStub],
+    contains: &str,
+) -> PollOutcome<String> {
+    match newest_with_output(agents, all, contains, &[]).await {
+        Ok(Some(alloc)) => PollOutcome::Done(format!("`{}` has written it", alloc.name)),
+        Ok(None) => PollOutcome::NotYet("no task has written it".to_owned()),
+        Err(error) => PollOutcome::Silent(error.to_string()),
+    }
 }
 
 /// Returns the newest allocation in which a task has written a text, after the last of these marks that is about it.

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use rehearse_nomad::finding::RunFindingKind;
+use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::target::Target;
 use rehearse_nomad::timeline::TimelineRecorder;
 
@@ -19,10 +19,7 @@ pub async fn explain_start(
     request: RunRequest,
     since: Duration,
 ) -> Option<(String, Vec<String>)> {
-    let secrets = request.secrets.with_tokens_of(target);
-    let mut context = StepContext::without_run(target).in_namespace(namespace);
-    context.recorder = TimelineRecorder::hiding(secrets.clone(), None);
-    context.inputs = request.step_inputs();
+    let context = context_for(target, namespace, &request);
     let scenario_jobs = request.scenario_jobs.as_ref()?;
     let mut findings = scenario_jobs.mistakes.clone();
     if findings.is_empty() {
@@ -41,12 +38,32 @@ pub async fn explain_start(
             findings.extend(diagnosis::suspects(&seen, job));
         }
     }
+    Some(in_lines(findings, &request, &context.recorder))
+}
+
+pub(super) fn context_for<'t>(
+    target: &'t dyn Target,
+    namespace: &str,
+    request: &RunRequest,
+) -> StepContext<'t> {
+    let mut context = StepContext::without_run(target).in_namespace(namespace);
+    context.recorder = TimelineRecorder::hiding(request.secrets.with_tokens_of(target), None);
+    context.inputs = request.step_inputs();
+    context
+}
+
+/// Returns the first finding as the cause, and the lines to print below it.
+pub(super) fn in_lines(
+    mut findings: Vec<RunFinding>,
+    request: &RunRequest,
+    recorder: &TimelineRecorder,
+) -> (String, Vec<String>) {
     findings[0].kind = RunFindingKind::Cause;
     diagnosis::reporting::add_lines_of_cause(
         &mut findings,
-        Some(scenario_jobs),
+        request.scenario_jobs.as_ref(),
         request.may_be_secret,
     );
-    super::hide::in_findings(&secrets, &mut findings);
-    Some((findings[0].text.clone(), text::details_of_cause(&findings)))
+    super::hide::in_findings(recorder.secrets(), &mut findings);
+    (findings[0].text.clone(), text::details_of_cause(&findings))
 }

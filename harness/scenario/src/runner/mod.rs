@@ -27,6 +27,7 @@ mod result;
 mod steps;
 mod strain;
 mod supervisor;
+mod traffic;
 mod undo;
 mod watch;
 
@@ -65,6 +66,7 @@ pub use inject::inject_and_keep;
 pub use machine::{BusyWatch, HostProblems};
 pub use recording::RunRecording;
 pub use request::{RunRequest, TestInputs};
+pub use traffic::WatchedTraffic;
 pub use undo::UndoScope;
 pub use undo::{UndoOutcome, machine_faults_by_hand, undo_except, undo_jobs, undo_leftovers};
 

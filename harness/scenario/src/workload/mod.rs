@@ -37,7 +37,8 @@ use crate::step::ActiveFaults;
 
 pub use load::HttpLoad;
 pub(crate) use load_result::{FailedRequest, LoadResults, ServiceLoadResult};
-pub use route::{RequestOrigin, route};
+pub use route::load_balancer;
+pub(crate) use route::{RequestOrigin, route};
 pub use writer::JOB_PREFIX as WRITER_JOB_PREFIX;
 
 /// How often a watch looks for servers that were added.

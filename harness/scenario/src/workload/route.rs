@@ -3,7 +3,6 @@
 use rehearse_nomad::client::SERVER_HOLD;
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::target::Target;
-use rehearse_nomad::timeline::TimelineRecorder;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
 
@@ -13,25 +12,38 @@ use super::{HttpLoad, RunningWorkload, WorkloadContext, WorkloadOutcome};
 use crate::job::http_check::{HttpCheck, PortCheck};
 use crate::job::{JobName, ServiceEndpoint};
 use crate::probe::http::TaskPort;
+use crate::step::StepContext;
 
 /// Requests per second, as in the built-in scenarios.
 const RATE: u32 = 50;
 
 /// Where the requests for a service come from: this program makes them, or passes them on.
-pub enum RequestOrigin {
+pub(crate) enum RequestOrigin {
     /// They are made here, for this path.
     Get(String),
     /// They arrive at this port, and are passed on.
     From(TcpListener),
 }
 
-/// Sends requests to the service or port with this name, in all versions of a job. Returns when it knows the instances.
-pub async fn route(
+/// Passes the connections that arrive at `listener` on to the service or port with this name.
+pub async fn load_balancer(
     target: &dyn Target,
+    job: &JobName,
+    name: &str,
+    listener: TcpListener,
+) -> Result<RunningWorkload, String> {
+    let scene = StepContext::without_run(target);
+    route(&scene, job, name, RequestOrigin::From(listener)).await
+}
+
+/// Sends requests to the service or port with this name, in all versions of a job. Returns when it knows the instances.
+pub(crate) async fn route(
+    scene: &StepContext<'_>,
     job: &JobName,
     name: &str,
     requests: RequestOrigin,
 ) -> Result<RunningWorkload, String> {
+    let target = scene.target;
     let agents = AgentDirectory::of(target)
         .of_region(None)
         .in_namespace(&job.namespace);
@@ -56,7 +68,8 @@ pub async fn route(
         AllowedRequestLoss::Nothing,
     );
     load.route = Some(name.to_owned());
-    let context = WorkloadContext::new(&agents, &TimelineRecorder::new(None)).at_speed_of(target);
+    let mut context = WorkloadContext::new(&agents, &scene.recorder).at_speed_of(target);
+    context.losses = scene.losses.clone();
     let spawn = |context: WorkloadContext, not_ready| match requests {
         RequestOrigin::Get(_) => tokio::spawn(load::run(context, load, not_ready)),
         RequestOrigin::From(listener) => tokio::spawn(async move {

@@ -19,7 +19,7 @@ use crate::local::plan::AgentSetupError;
 use crate::local::snapshot::SnapshotError;
 use crate::local::sweep::SweepError;
 use crate::local::tool::ToolError;
-use crate::local::{CloseError, ClusterUnreachable, lifecycle};
+use crate::local::{ClientDataError, CloseError, ClusterUnreachable, lifecycle};
 use crate::log_excerpt::{last_text, log_text};
 
 /// Why a cluster did not come up.
@@ -93,6 +93,9 @@ pub enum UpError {
     /// The network cannot keep the tasks inside the cluster.
     #[error(transparent)]
     CloseNetwork(#[from] CloseError),
+    /// The clients cannot get their host volumes or files.
+    #[error(transparent)]
+    ClientData(#[from] ClientDataError),
     /// There is no way from this process to the agents' API.
     #[error(transparent)]
     Unreachable(ClusterUnreachable),

@@ -30,7 +30,7 @@ use super::folder::{ClusterFolder, ClusterRecord, StateRoot};
 use super::plan::Common;
 use super::reaper;
 use super::snapshot::{Snapshot, SnapshotError};
-use super::{CloseError, ClusterRequest, ClusterRoute, LocalCluster, RelayContainer};
+use super::{ClientData, CloseError, ClusterRequest, ClusterRoute, LocalCluster, RelayContainer};
 use crate::docker::{AgentRuntime, labels};
 use crate::engine::{EngineError, EngineRequest};
 use crate::process;
@@ -102,6 +102,7 @@ impl ClusterRequest {
             companions: &self.companions,
             snapshot: self.snapshot.as_deref(),
             twin: self.twin.as_ref(),
+            client_data: &self.client_data,
             subnet: self.subnet,
             consul_tokens: OnceCell::new(),
             request: &self.engine,
@@ -131,6 +132,7 @@ struct Attempt<'a> {
     companions: &'a CompanionRequest,
     snapshot: Option<&'a Snapshot>,
     twin: Option<&'a Twin>,
+    client_data: &'a ClientData,
     subnet: Option<Subnet>,
     consul_tokens: OnceCell<()>,
     request: &'a EngineRequest,
@@ -250,6 +252,8 @@ impl Attempt<'_> {
             }
             machines.failed(logs);
         }
-        outcome
+        let cluster = outcome?;
+        Box::pin(cluster.provide(self.client_data)).await?;
+        Ok(cluster)
     }
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use rehearse_nomad::agent_config::{self, place_of_copy};
 use rehearse_tools::docker::SUBSTITUTE_VOLUME;
 use serde_json::{Value, json};
 
@@ -11,8 +12,6 @@ use super::json::{list_mut, push, remove_fields, text};
 use super::template_data::known_env;
 use super::{Assumption, Changes, JobSettingPath, ProductionFacts};
 
-/// Where clients keep the copies for containers, which can only mount what is among a client's data.
-const COPIES: &str = "/opt/nomad/data/client-files";
 /// Folders in which a program expects files of the machine, not its own data.
 const SYSTEM_FOLDERS: &[&str] = &[
     "/boot", "/dev", "/etc", "/lib", "/proc", "/run", "/sys", "/usr", "/var/run",
@@ -20,18 +19,9 @@ const SYSTEM_FOLDERS: &[&str] = &[
 /// The variables that differ between the instances of a group, and that may be a part of a volume's name.
 const OF_INSTANCE: [&str; 2] = ["${NOMAD_ALLOC_INDEX}", "${NOMAD_ALLOC_ID}"];
 
-/// Returns where containers find the copy of a path or a host volume.
-pub fn place_of_copy(target: &str) -> String {
-    if target.starts_with('/') {
-        format!("{COPIES}/paths{target}")
-    } else {
-        format!("{COPIES}/volumes/{target}")
-    }
-}
-
 /// Returns whether a mount of an adapted job is such a copy.
 pub(super) fn is_copy(mount: &Value) -> bool {
-    Path::new(text(mount, "source")).starts_with(COPIES)
+    agent_config::is_copy(Path::new(text(mount, "source")))
 }
 
 impl ProductionFacts {

@@ -36,11 +36,7 @@ pub(crate) fn strings<'v>(value: &'v Value, name: &str) -> Vec<&'v str> {
 }
 
 /// Returns one text of each item of a list.
-pub(crate) fn field_texts<'v>(
-    value: &'v Value,
-    name: &str,
-    field: &str,
-) -> impl Iterator<Item = &'v str> {
+pub fn field_texts<'v>(value: &'v Value, name: &str, field: &str) -> impl Iterator<Item = &'v str> {
     list(value, name).iter().map(move |item| text(item, field))
 }
 

@@ -60,7 +60,6 @@ pub use containers::{TaskImage, TaskImageLogin, has_containers};
 pub use coverage::UntestedChange;
 pub use diff::{JobDiff, JobSettings};
 pub use features::{ClusterFeatures, ProductionFacts};
-pub use folders::place_of_copy;
 pub use job_file::{ParsedJobFile, PreparedJobFile, prepare, written_api_job};
 pub use profile::JobProfile;
 pub use provided::{create_given_variables, provide_variables, remove_variables, write_policy};

@@ -4,11 +4,12 @@
 
 use std::borrow::Cow;
 
+use rehearse_nomad::agent_config::place_of_copy;
 use rehearse_tools::docker::{SHARED_VOLUME, SUBSTITUTE_VOLUME};
 use serde_json::{Value, json};
 
 use super::constraints::GROUP_WIDE;
-use super::folders::{is_copy, place_of_copy};
+use super::folders::is_copy;
 use super::json::{count, field_texts, list, list_mut, push, text};
 use super::places::{canaries, candidates, has_static_port};
 use super::tasks::DOCKER;

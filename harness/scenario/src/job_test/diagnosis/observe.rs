@@ -27,7 +27,7 @@ const TOGETHER: Duration = Duration::from_millis(500);
 /// What a run has seen of the user's jobs.
 #[derive(Default, Serialize, Deserialize)]
 pub(crate) struct RunObservations {
-    pub(super) jobs: Vec<ScenarioJob>,
+    pub(crate) jobs: Vec<ScenarioJob>,
     pub(crate) allocations: Vec<ReportedAllocation>,
     pub(super) hits: Vec<Hit>,
     pub(super) sent: Vec<ServiceLoadResult>,

@@ -456,6 +456,7 @@ async fn prepare(
         .await?;
     let (mut written, host) = (Vec::new(), context.host());
     if let ClusterSource::New { new, .. } = &mut clusters {
+        args.watched.add_client_data(&mut new.request, context)?;
         match &args.from {
             Some(dir) if boots => {
                 let terraform = args.boot.terraform(dir, &args.cluster.network)?;

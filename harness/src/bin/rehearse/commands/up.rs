@@ -79,6 +79,7 @@ impl UpArgs {
             check_region(&request, &snapshot, context)?;
             request.restore(snapshot);
         }
+        self.jobs.add_client_data(&mut request, context)?;
         Ok(request)
     }
 }

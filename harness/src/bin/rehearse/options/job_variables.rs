@@ -6,9 +6,12 @@ use nomad_harness::deploy::launch::JobInputs;
 use nomad_harness::deploy::read_values;
 use nomad_harness::failure::Failure;
 use nomad_harness::host::terraform_environment;
+use rehearse_cluster::local::ClientData;
 use rehearse_jobspec::jobspec::Values;
 use rehearse_scenario::accept::Acceptance;
 use rehearse_scenario::job::adapt::NomadVariables;
+
+use crate::options::values::pairs;
 
 /// Options that set the variables of a job.
 #[derive(clap::Args)]
@@ -90,6 +93,17 @@ pub struct JobInputArgs {
 }
 
 impl JobInputArgs {
+    pub fn client_data(&self) -> Result<ClientData, Failure> {
+        let mut data = ClientData::default();
+        for (name, list) in pairs(&self.host_volume)? {
+            data.add_volume(name, &Vec::from_iter(list.split(',')));
+        }
+        for (target, path) in pairs(&self.client_files)? {
+            data.add_files(&target, path.into());
+        }
+        Ok(data)
+    }
+
     pub fn inputs(&self, values: Values) -> Result<JobInputs, Failure> {
         let mut given = JobInputs {
             values,
@@ -97,13 +111,7 @@ impl JobInputArgs {
             ..JobInputs::default()
         };
         given.production.variables = values_by_path("--nomad-var", &self.nomad_var)?;
-        for (name, list) in crate::options::values::pairs(&self.host_volume)? {
-            let clients = Vec::from_iter(list.split(',').map(|client| client.trim().to_owned()));
-            given.production.volume_clients.insert(name, clients);
-        }
-        for (target, path) in crate::options::values::pairs(&self.client_files)? {
-            given.add_files(&target, path.as_ref())?;
-        }
+        given.add_client_data(self.client_data()?)?;
         given.production.facts.clone_from(&self.fact);
         for text in &self.acl_policy {
             let (job, file) = text.split_once('=').ok_or_else(|| {

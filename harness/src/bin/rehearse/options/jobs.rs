@@ -10,9 +10,11 @@ use nomad_harness::job_test::{
     ChangedOption, JobsUnderTest, OldTree, OptionsBeforeChange, RenderCommand, SupportingJobs,
 };
 use nomad_harness::runs::ScenarioSelection;
+use rehearse_cluster::local::ClusterRequest;
 use rehearse_hcl::duration;
 use rehearse_scenario::job::{JobTestMode, ScenarioJobs, UserRequest};
 
+use crate::command_line::effect::CommandInvocation;
 use crate::context::Context;
 use crate::options::job_variables::{self, JobVariableArgs};
 use crate::print::output;
@@ -40,6 +42,19 @@ impl FileArgs {
         let values = job_variables::values(&self.job_var, &self.job_var_file)?;
         self.production.inputs(values)
     }
+
+    /// Without jobs, the host volumes and files are for the new cluster itself.
+    fn add_client_data(
+        &self,
+        request: &mut ClusterRequest,
+        given: &CommandInvocation,
+    ) -> Result<(), Failure> {
+        if self.job_files.is_empty() && given.has_effect("host-volume") {
+            request.client_data = self.production.client_data()?;
+            request.client_data.check_for(&request.spec)?;
+        }
+        Ok(())
+    }
 }
 
 /// Options for the user's own jobs.
@@ -54,6 +69,14 @@ pub struct JobArgs {
 }
 
 impl JobArgs {
+    pub fn add_client_data(
+        &self,
+        request: &mut ClusterRequest,
+        context: &Context,
+    ) -> Result<(), Failure> {
+        self.files.add_client_data(request, &context.invocation)
+    }
+
     /// Finds and reads the files.
     pub fn read(&self) -> Result<JobsToStart, Failure> {
         let files = UserJobFiles::find(&self.files.job_files, self.files.given()?)?;
@@ -110,6 +133,14 @@ pub struct WatchArgs {
 }
 
 impl WatchArgs {
+    pub fn add_client_data(
+        &self,
+        request: &mut ClusterRequest,
+        context: &Context,
+    ) -> Result<(), Failure> {
+        self.files.add_client_data(request, &context.invocation)
+    }
+
     pub fn has_jobs(&self) -> bool {
         !self.files.job_files.is_empty()
     }

@@ -162,8 +162,16 @@ pub(super) const RULES: &[Rule] = &[
     Rule {
         commands: &["up", "run"],
         when: |given| !given.has("job"),
-        options: These(&["nomad-var client-files host-volume acl-policy fact skip-job render"]),
+        options: These(&["nomad-var acl-policy fact skip-job render"]),
         why: "without `--job`",
+    },
+    Rule {
+        commands: &["up", "run"],
+        when: |given| {
+            !given.has("job") && (given.has("cluster snapshot fleet") || given.has_configuration())
+        },
+        options: These(&["client-files host-volume"]),
+        why: "without `--job`, unless rehearse starts its own clients on this machine",
     },
     Rule {
         commands: &["soak"],
