@@ -90,6 +90,7 @@ pub struct StepReport {
 // `json.rs` wraps the derived code.
 #[serde(remote = "Self")]
 #[must_use = "look at its verdict or its measurements; `Rehearsal::verify` needs neither"]
+#[non_exhaustive]
 pub struct Report {
     /// See [`SCHEMA`].
     pub schema: u32,

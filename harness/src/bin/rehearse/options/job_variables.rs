@@ -71,7 +71,7 @@ pub struct JobInputArgs {
     /// Other keys that templates need get placeholders.
     #[arg(long, value_name = "PATH:KEY=VALUE")]
     nomad_var: Vec<String>,
-    /// The clients that have a host volume of the jobs, e.g. `data=client-1,client-2` or `data=all`. May be
+    /// The clients that have, or get, this host volume, e.g. `data=client-1,client-2` or `data=all`. May be
     /// repeated [default: one client for a single instance, otherwise all].
     #[arg(long, value_name = "NAME=CLIENTS")]
     host_volume: Vec<String>,

@@ -11,7 +11,7 @@ const WITHOUT_RULE: &[(&str, &str)] = &[
     ("up", "target timeout from snapshot keep strict job-network"),
     (
         "up",
-        "job job-var job-var-file accept nomad-var host-volume acl-policy fact job-timeout",
+        "job job-var job-var-file accept nomad-var acl-policy fact job-timeout",
     ),
     ("up", AGENTS),
     ("up", PROGRAM),
@@ -209,6 +209,8 @@ fn an_option_that_would_mislead_is_refused() {
         ("up --engine release", "--nomad-binary=a"),
         ("up", "--target=aws"),
         ("up", "--as-written"),
+        ("up --from a", "--host-volume=a=all"),
+        ("run --cluster a", "--client-files=a=b"),
         ("run", "--attach-tag=a=b"),
         ("run --target nomad", "--attach=a"),
         ("inventory --target nomad", "--attach=a"),
@@ -236,6 +238,8 @@ fn options_with_an_effect_are_accepted() {
         "job test a --engine binary --releases b",
         "run --list --verbose",
         "up --verbose --quiet",
+        "up --host-volume a=all --client-files a=b",
+        "run job-rollout --host-volume a=all --client-files a=b",
         "run --target aws --attach a --yes --job b --job-var c=1 --request d --check e --strict --keep --seed 1",
     ] {
         parse("", line).check().expect(line);
