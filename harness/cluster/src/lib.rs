@@ -27,6 +27,7 @@ pub mod cluster;
 pub mod dev_agent;
 #[doc(hidden)]
 pub mod docker;
+#[cfg(feature = "cli")]
 #[doc(hidden)]
 pub mod doctor;
 #[doc(hidden)]
@@ -36,6 +37,7 @@ pub mod engine;
 #[doc(hidden)]
 pub mod local;
 mod log_excerpt;
+#[cfg(feature = "cli")]
 #[doc(hidden)]
 pub mod pki;
 #[doc(hidden)]

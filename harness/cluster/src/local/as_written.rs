@@ -16,7 +16,7 @@ use rehearse_nomad::tls::{CertificateAndKey, CertificateAuthority};
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
 use serde::{Deserialize, Serialize};
-use x509_parser::prelude::{FromDer as _, GeneralName, X509Certificate};
+use webpki::EndEntityCert;
 
 use super::companions::container_of;
 use super::tool::last_lines;
@@ -102,14 +102,9 @@ pub fn name_in(certificate: &str) -> String {
 
 fn first_dns_name(certificate: &str) -> Option<String> {
     let der = CertificateDer::from_pem_slice(certificate.as_bytes()).ok()?;
-    let (_, parsed) = X509Certificate::from_der(&der).ok()?;
-    let names = parsed.subject_alternative_name().ok()??;
-    for name in &names.value.general_names {
-        if let GeneralName::DNSName(name) = name {
-            return Some(name.replace('*', "any"));
-        }
-    }
-    None
+    let parsed = EndEntityCert::try_from(&der).ok()?;
+    let name = parsed.valid_dns_names().next()?;
+    Some(name.replace('*', "any"))
 }
 
 fn is_domain(name: &str) -> bool {

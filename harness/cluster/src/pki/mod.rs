@@ -23,11 +23,10 @@ use std::net::Ipv4Addr;
 use std::os::unix::fs::{OpenOptionsExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
 use rehearse_nomad::spec::{AgentName, AgentPlan, Arch, Role};
 use rehearse_nomad::tls::{
     CA_FILE, CA_KEY_FILE, CertificateAndKey, CertificateAuthority, LeafKind, TlsError, leaf_files,
+    new_gossip_key,
 };
 use time::OffsetDateTime;
 
@@ -131,10 +130,6 @@ fn fill(dir: &Path, region: &str, now: OffsetDateTime) -> Result<(), CreateError
         write_pair(&dir.join(folder_of(kind)), (&certificate, &key), &pair)?;
     }
     write(&dir.join(GOSSIP_FILE), &format!("{}\n", new_gossip_key()))
-}
-
-pub(crate) fn new_gossip_key() -> String {
-    STANDARD.encode(rand::random::<[u8; 32]>())
 }
 
 /// Signs a certificate. That of agents is for all of a role: it contains the role's name, and no address of a machine.

@@ -3,10 +3,14 @@
 //! every version. The command `nomad tls` itself only exists since 1.4.5 and 1.5.0. No input or output
 //! happens here.
 
+#[cfg(feature = "cli")]
+mod import;
 mod reopen;
 
 use std::net::Ipv4Addr;
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use rcgen::{
     BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa,
     Issuer, KeyPair, KeyUsagePurpose, SanType, SerialNumber,
@@ -137,30 +141,6 @@ impl CertificateAuthority {
         })
     }
 
-    /// Opens an existing authority, created here or by `nomad tls ca create`. The certificates that it
-    /// signs are valid from `now` on.
-    ///
-    /// # Errors
-    /// If the files do not contain an authority with a P-256 key.
-    pub fn of_pair(
-        region: &str,
-        pair: CertificateAndKey,
-        now: OffsetDateTime,
-    ) -> Result<Self, TlsError> {
-        let failed = |source| TlsError {
-            what: "CA from its files".to_owned(),
-            source,
-        };
-        let key = key_of_pem(&pair.key).map_err(failed)?;
-        let issuer = Issuer::from_ca_cert_pem(&pair.certificate, key).map_err(failed)?;
-        Ok(Self {
-            pair,
-            region: region.to_owned(),
-            issuer,
-            now,
-        })
-    }
-
     /// Returns the authority's own certificate and key.
     pub fn pair(&self) -> &CertificateAndKey {
         &self.pair
@@ -283,34 +263,14 @@ impl CertificateAuthority {
     }
 }
 
+/// Returns a new key for the gossip of Nomad or Consul.
+pub fn new_gossip_key() -> String {
+    STANDARD.encode(rand::random::<[u8; 32]>())
+}
+
 /// Returns a new ECDSA P-256 key, because Nomad's TLS code refuses Ed25519.
 fn new_key() -> Result<KeyPair, rcgen::Error> {
     KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)
-}
-
-/// Parses a P-256 key in the format of [`sec1_pem`] and `nomad tls`. The library only supports PKCS #8,
-/// so the key is converted.
-fn key_of_pem(pem: &str) -> Result<KeyPair, rcgen::Error> {
-    const HEAD: [u8; 36] = [
-        0x30, 0x81, 0x87, 0x02, 0x01, 0x00, 0x30, 0x13, 0x06, 0x07, 0x2a, 0x86, 0x48, 0xce, 0x3d,
-        0x02, 0x01, 0x06, 0x08, 0x2a, 0x86, 0x48, 0xce, 0x3d, 0x03, 0x01, 0x07, 0x04, 0x6d, 0x30,
-        0x6b, 0x02, 0x01, 0x01, 0x04, 0x20,
-    ];
-    let body: String = pem
-        .lines()
-        .filter(|line| !line.starts_with("-----"))
-        .collect();
-    let der = base64::Engine::decode(&base64::engine::general_purpose::STANDARD, body.trim())
-        .map_err(|_| rcgen::Error::CouldNotParseKeyPair)?;
-    if !pem.contains("BEGIN EC PRIVATE KEY") {
-        return KeyPair::try_from(der);
-    }
-    // The parts of SEC 1 are the head, the private number, the curve and the public point. Each has a
-    // fixed length for this curve.
-    let parts =
-        (der.len() == 121 && der.starts_with(&SEC1_HEAD)).then(|| (&der[7..39], &der[51..]));
-    let (number, point) = parts.ok_or(rcgen::Error::CouldNotParseKeyPair)?;
-    KeyPair::try_from([HEAD.as_slice(), number, point].concat())
 }
 
 /// Returns 128 random bits. The highest bit is 0, because the number must be positive.
@@ -344,7 +304,7 @@ fn sec1_pem(key: &KeyPair) -> String {
         .expect("a P-256 key in PKCS #8 has version 1 and a number of 32 bytes inside");
     let der = [&SEC1_HEAD, number, &CURVE, &POINT, key.public_key_raw()].concat();
     debug_assert_eq!(der.len(), 121, "RFC 5915 for P-256");
-    let text = base64::Engine::encode(&base64::engine::general_purpose::STANDARD, der);
+    let text = STANDARD.encode(der);
     let mut pem = String::from("-----BEGIN EC PRIVATE KEY-----\n");
     for chunk in text.as_bytes().chunks(64) {
         pem.push_str(std::str::from_utf8(chunk).expect("base64 is ASCII"));
@@ -359,34 +319,7 @@ mod tests {
     use super::*;
     use crate::spec::{AgentName, Arch};
 
-    #[test]
-    fn a_reopened_authority_signs_certificates_that_are_trusted() {
-        let first = authority("eu");
-        let again =
-            CertificateAuthority::of_pair("eu", first.pair().clone(), OffsetDateTime::now_utc());
-        let again = again.unwrap();
-        let (old, new) = (
-            first.cli_leaf().unwrap(),
-            again.agent_leaf(&server()).unwrap(),
-        );
-        let ca = &first.pair().certificate;
-        handshake(ca, &new, &old, "server.eu.nomad").unwrap();
-        let other = authority("eu");
-        let mixed = CertificateAndKey {
-            certificate: ca.clone(),
-            key: other.pair().key.clone(),
-        };
-        let wrong = CertificateAuthority::of_pair("eu", mixed, OffsetDateTime::now_utc()).unwrap();
-        let leaf = wrong.agent_leaf(&server()).unwrap();
-        assert!(handshake(ca, &leaf, &old, "server.eu.nomad").is_err());
-        let broken = CertificateAndKey {
-            certificate: ca.clone(),
-            key: "-----BEGIN EC PRIVATE KEY-----\nAAAA\n-----END EC PRIVATE KEY-----\n".to_owned(),
-        };
-        assert!(CertificateAuthority::of_pair("eu", broken, OffsetDateTime::now_utc()).is_err());
-    }
-
-    fn authority(region: &str) -> CertificateAuthority {
+    pub(super) fn authority(region: &str) -> CertificateAuthority {
         CertificateAuthority::new(region, OffsetDateTime::now_utc()).unwrap()
     }
 

@@ -4,10 +4,10 @@ use rcgen::{
     BasicConstraints, CertificateParams, IsCa, Issuer, KeyPair, KeyUsagePurpose,
     PKCS_ECDSA_P256_SHA256,
 };
+use rustls::RootCertStore;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer, PrivateSec1KeyDer};
 use time::OffsetDateTime;
-use x509_parser::prelude::{FromDer as _, X509Certificate};
 
 use super::{CertificateAndKey, CertificateAuthority, TlsError, named};
 
@@ -55,11 +55,21 @@ impl CertificateAuthority {
     }
 }
 
+/// Reads a subject in the format of `named`: one set, whose only attribute is the common name.
 fn common_name(pem: &str) -> Option<String> {
     let der = CertificateDer::from_pem_slice(pem.as_bytes()).ok()?;
-    let (_, certificate) = X509Certificate::from_der(&der).ok()?;
-    let mut names = certificate.subject().iter_common_name();
-    names.next()?.as_str().ok().map(str::to_owned)
+    let mut store = RootCertStore::empty();
+    store.add(der).ok()?;
+
+    let names = yasna::parse_der(&store.roots.first()?.subject, |set| {
+        set.collect_set_of(|attribute| {
+            attribute.read_sequence(|fields| {
+                fields.next().read_oid()?;
+                fields.next().read_utf8string()
+            })
+        })
+    });
+    names.ok()?.pop()
 }
 
 /// Parses a key in the format of `sec1_pem`, which has the number and the point at fixed positions.

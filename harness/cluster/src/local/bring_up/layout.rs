@@ -69,7 +69,7 @@ impl Attempt<'_> {
         let offers = self.free_networks(facts).await?;
         let authority = CertificateAuthority::new(&self.spec.region, OffsetDateTime::now_utc())?;
         let cli = authority.cli_leaf()?;
-        let gossip_key = crate::pki::new_gossip_key();
+        let gossip_key = rehearse_nomad::tls::new_gossip_key();
         let mut refusal = None;
         for subnet in offers {
             let record = self.record(facts, &programs, extras.clone(), subnet);

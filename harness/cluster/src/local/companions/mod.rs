@@ -114,7 +114,7 @@ impl CompanionState {
             within,
             authority: certificate,
             authority_key: key,
-            gossip_key: crate::pki::new_gossip_key(),
+            gossip_key: rehearse_nomad::tls::new_gossip_key(),
             consul_token: uuid::Uuid::new_v4().to_string(),
             agent_token: uuid::Uuid::new_v4().to_string(),
             ..Self::default()
@@ -191,7 +191,7 @@ impl CompanionState {
             certificate: self.authority.clone(),
             key: self.authority_key.clone(),
         };
-        let leaf = CertificateAuthority::of_pair("", pair, OffsetDateTime::now_utc())?
+        let leaf = CertificateAuthority::reopen("", pair, OffsetDateTime::now_utc())?
             .companion_leaf(names, member.address)?;
         let (command, text) = (member.product.command(), format!("{configuration:#}"));
         let (folder, data) = (format!("/etc/{command}.d"), format!("/opt/{command}"));
