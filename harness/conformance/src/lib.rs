@@ -1,3 +1,5 @@
+//! Internal to `nomad-harness`: any release may change this crate.
+//!
 //! The conformance suite: checks whether a cluster behaves like Nomad.
 //!
 //! A *law* is a statement that holds on every Nomad cluster, such as `a_stopped_job_is_dead`. A case is an async

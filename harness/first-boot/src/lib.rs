@@ -1,3 +1,5 @@
+//! Internal to `nomad-harness`: any release may change this crate.
+//!
 //! Simulates a machine's first boot: runs its user data in a container without network. Shims
 //! replace package managers, services, downloads and AWS. The result is what the machine would have:
 //! files with modes and owners, and a list of what would have been installed and started.
@@ -5,8 +7,6 @@
 //! The user data is executed because a script's text does not show which branches run, what `$(...)` returns,
 //! or who owns a file. This does not show whether a package or an address exists, whether AWS allows a
 //! request, or how long anything takes. The agent does not run. Its shim answers like a healthy agent.
-
-#![doc(hidden)]
 
 mod agent;
 pub mod as_written;

@@ -1,3 +1,5 @@
+//! Internal to `nomad-harness`: any release may change this crate.
+//!
 //! Everything about Nomad that all parts of `rehearse` need: the specification of a cluster, the
 //! agents' configuration and certificates, a client for the HTTP API, and [`target::Target`], the
 //! interface to a running cluster.

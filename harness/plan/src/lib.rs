@@ -1,7 +1,7 @@
+//! Internal to `nomad-harness`: any release may change this crate.
+//!
 //! Shows which cluster a Terraform configuration would create on AWS, and finds mistakes in the
 //! configuration and in job files.
-
-#![doc(hidden)]
 
 #[cfg(feature = "terraform")]
 pub mod aws;

@@ -1,3 +1,5 @@
+//! Internal to `nomad-harness`: any release may change this crate.
+//!
 //! Scenarios: their language, their runs on a cluster, the reports, and the comparison of runs.
 //!
 //! Clusters are used through the trait [`target::Target`], so the same scenario runs on Docker and on AWS.

@@ -1,8 +1,8 @@
+//! Internal to `nomad-harness`: any release may change this crate.
+//!
 //! Reads a shell script without running it. `syntax.rs` parses it, and `walk.rs` lists the commands that may run.
 //!
 //! The parser is our own, because `brush-parser` has no limit for nesting, and adds 22 crates to the first build.
-
-#![doc(hidden)]
 
 mod bash;
 mod installing;

@@ -1,3 +1,5 @@
+//! Internal to `nomad-harness`: any release may change this crate.
+//!
 //! Reads a Terraform configuration without Terraform, providers, network or AWS account.
 //!
 //! Why not use the plan of Terraform? With the real provider, it only contains a SHA-1 of the user data,
@@ -6,8 +8,6 @@
 //! cannot be determined is listed with its address, place and reason. Nothing is guessed.
 //!
 //! Not supported: `moved` and `import` (they do not change the result).
-
-#![doc(hidden)]
 
 mod address;
 mod arguments;

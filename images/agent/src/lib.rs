@@ -1,3 +1,5 @@
+//! Internal to `nomad-harness`: any release may change this crate.
+//!
 //! A simulated Nomad agent with real Raft, gossip, TLS and processes. Its program also has the tools of
 //! `rehearse-tools`.
 //!
@@ -18,8 +20,6 @@
 //!   faster. It must be the same on all servers.
 //! - Code that differs between versions of Nomad calls `version::followed()`. `REHEARSE_FOLLOWED_VERSION` sets the
 //!   version. It must be the same on all agents.
-
-#![doc(hidden)]
 
 mod acl;
 mod agent;

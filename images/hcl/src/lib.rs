@@ -1,10 +1,10 @@
+//! Internal to `nomad-harness`: any release may change this crate.
+//!
 //! Evaluates HCL for the three languages of this project that use it: Terraform, Nomad's job files, and
 //! scenarios. There is one evaluator and one table of functions. [`language`] defines which of them a
 //! language has.
 //!
 //! If a value depends on something unknown, it is unknown for the same reason. Nothing is guessed.
-
-#![doc(hidden)]
 
 pub mod duplicates;
 pub mod duration;

@@ -1,8 +1,8 @@
+//! Internal to `nomad-harness`: any release may change this crate.
+//!
 //! Nomad's jobs without a running agent: their types, job files, templates, schedules and constraints.
 //!
 //! Checks of job files on the host and the simulated agent both use it. It contains no network code.
-
-#![doc(hidden)]
 
 pub mod clock;
 pub mod config;

@@ -1,9 +1,9 @@
+//! Internal to `nomad-harness`: any release may change this crate.
+//!
 //! The tools that run in the containers of a cluster, with real Nomad too: network faults, the proxy for Docker, the
 //! simulated AWS API, the web server of the sample jobs, and the supervisor of agents without a container.
 //!
 //! `program` lists them. The crate `agent` adds the simulated agent to that program.
-
-#![doc(hidden)]
 
 pub mod artifacts;
 pub mod cloud;
