@@ -89,7 +89,7 @@ check_format() {
   fi
   if cargo fmt --version >/dev/null 2>&1; then
     cargo fmt --all --check
-    rustfmt --check --edition 2024 fuzz/fuzz_targets/*.rs examples/*/{src/main,tests/*,tests/*/main}.rs # not part of the workspace
+    rustfmt --check --edition 2024 ci/checks/*.rs fuzz/fuzz_targets/*.rs examples/*/{src/main,tests/*,tests/*/main}.rs # not part of the workspace
   else
     missing "rustfmt is not installed: formatting was not checked"
   fi
@@ -99,6 +99,7 @@ check_clippy() {
   if cargo clippy --version >/dev/null 2>&1; then
     cargo clippy --workspace --all-targets --all-features --locked -- -D warnings
     cargo clippy --workspace --test 'shop*' --all-features --locked -- -D warnings # `--all-targets` leaves them out
+    cargo clippy --package nomad-harness --no-default-features --locked -- -D warnings
   else
     missing "clippy is not installed: lints were not checked"
   fi

@@ -29,6 +29,7 @@
 #   live                 on the test machines: every scenario that can run there, and the loss of the run; needs root
 #   library              a copy of examples/cargo-test outside the workspace: on simulated agents, on real Nomad, also
 #                        from a container, and its shared tests 20 times under each runner
+#   features             each Cargo feature of the library alone, and a crate without any on real Nomad
 #   testcontainers       the test of this optional feature, for which many crates are compiled again
 #   bollard              the rollout of examples/cargo-test, with the lowest and the highest `bollard` and `testcontainers`
 #   shop                 the application in jobs/shop on real Nomad, with requests through its proxy
@@ -61,7 +62,7 @@ parts=(
   conformance-{1.7.7,1.9.7,1.11.3}
   scheduler-{1.6.3,1.7.7,1.9.7,1.11.2}
   upgrade-1.7.7-1.9.7 upgrade-1.9.7-1.11.3
-  vault-2.0.1 packages recipes versions live library testcontainers bollard shop terraform macos vm vm-live units
+  vault-2.0.1 packages recipes versions live library features testcontainers bollard shop terraform macos vm vm-live units
 )
 upgrades=(server-upgrade client-upgrade upgrade-keeps-everything cluster-upgrade upgrade-and-back)
 of_consul=(consul-{leader-lost,quorum-lost,agent-restarts})
@@ -242,6 +243,7 @@ run_part() {
       ;;
     scheduler) run_scheduler_soaks "$old" ;;
     shop) run_shop ;;
+    features) ci/checks/features.sh ;;
     packages) ci/checks/packages.sh ;;
     recipes)
       ci/release.sh amd64

@@ -35,6 +35,7 @@ jobs:
           - versions
           - live
           - library
+          - features
           - testcontainers
           - bollard
           - shop

@@ -6,6 +6,7 @@ use std::process::Command;
 crate::tests! {
     cargo_build_and_the_tests_use_the_same_features: [Long],
     only_the_crates_that_start_it_compile_the_simulator: [Long],
+    the_library_without_features_is_small: [Long],
 }
 
 /// Returns each dependency with its version and features, as cargo resolves them.
@@ -62,5 +63,33 @@ fn only_the_crates_that_start_it_compile_the_simulator() {
         "shell",
     ] {
         assert_eq!(of_simulator(&format!("rehearse-{name}")), 0, "{name}");
+    }
+}
+
+fn the_library_without_features_is_small() {
+    let lines = dependencies(&[
+        "--edges=normal,build",
+        "--package=nomad-harness",
+        "--no-default-features",
+    ]);
+    let crates: BTreeSet<(&str, &str)> = lines
+        .iter()
+        .filter_map(|line| {
+            let mut words = line.split(' ');
+            words.next().zip(words.next())
+        })
+        .collect();
+    assert!((100..=320).contains(&crates.len()), "{crates:#?}");
+
+    for optional in [
+        "clap",
+        "rehearse-agent",
+        "rehearse-conformance",
+        "rehearse-first-boot",
+        "rehearse-live",
+        "rehearse-terraform",
+    ] {
+        let is_compiled = crates.iter().any(|(name, _)| *name == optional);
+        assert!(!is_compiled, "{optional}");
     }
 }
