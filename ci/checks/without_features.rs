@@ -24,7 +24,7 @@ async fn agents_run_as_processes() -> TestResult {
 async fn a_scenario_passes() -> TestResult {
     let builder = Cluster::builder().engine(EngineKind::Binary);
     let rehearsal = Rehearsal::new("leader-failover").cluster(builder);
-    rehearsal.run().await?;
+    rehearsal.verify().await?;
     Ok(())
 }
 

@@ -1,4 +1,6 @@
 #![doc = include_str!("front_page.md")]
+// Without this feature, some shared code has no caller. The build with it reports what is dead.
+#![cfg_attr(not(feature = "cli"), allow(dead_code, unused_imports))]
 
 #[warn(missing_docs)]
 mod api;
@@ -19,8 +21,12 @@ pub mod fleet;
 pub mod from;
 #[doc(hidden)]
 pub mod host;
+#[cfg(feature = "cli")]
 #[doc(hidden)]
 pub mod job_test;
+// While it is private, no machine code is generated for `--since` and `--render`.
+#[cfg(not(feature = "cli"))]
+mod job_test;
 #[cfg(feature = "live")]
 #[doc(hidden)]
 pub mod live_runs;

@@ -21,6 +21,9 @@
 //! removes it; if that process is killed too, `rehearse sweep` does.
 //! The crate `nomad-harness` adds jobs, scenarios and Terraform.
 
+// Without this feature, some shared code has no caller. The build with it reports what is dead.
+#![cfg_attr(not(feature = "cli"), allow(dead_code, unused_imports))]
+
 #[doc(hidden)]
 pub mod cluster;
 #[cfg(feature = "testcontainers")]
