@@ -38,14 +38,6 @@ impl<T> Keyword<T> {
             build,
         }
     }
-
-    /// Returns the word without its value, so that words of different tables fit into one list.
-    pub(crate) fn syntax(&self) -> Keyword<()> {
-        Keyword {
-            args: self.args,
-            ..Keyword::plain(self.name, self.about, |_| ())
-        }
-    }
 }
 
 /// A row in the index of the reference.

@@ -507,7 +507,7 @@ mod tests {
                     refused |= took_over && away;
                     away = false;
                 }
-                _ if refused && matches!(step.awaited(), Some(Condition::Nodes { .. })) => {
+                _ if refused && matches!(step.awaited(), Some(Condition::Nodes(_))) => {
                     return true;
                 }
                 _ => {}

@@ -9,7 +9,7 @@ use rehearse_nomad::escape;
 use rehearse_scenario::guard::listed;
 use rehearse_scenario::job::JobName;
 use rehearse_scenario::job::adapt::json::list;
-use rehearse_scenario::probe::Condition;
+use rehearse_scenario::probe::{Condition, DeploymentProbe};
 use rehearse_scenario::scenario::is_built_in_job;
 use rehearse_scenario::step::{PromoteWhenHealthy, Register, Step, Submit};
 use serde::Deserialize as _;
@@ -256,7 +256,7 @@ fn begin_with_update(
             step => step.awaited().is_some(),
         });
         let wait = start.position(|step| {
-            matches!(step.awaited(), Some(Condition::Deployment { job, status }) if job == id && status == "successful")
+            matches!(step.awaited(), Some(Condition::Deployment(DeploymentProbe { job, status })) if job == id && status == "successful")
         })?;
         steps.remove(next + wait);
         return Some(format!(

@@ -3,7 +3,10 @@
 use rehearse_nomad::spec::Role;
 use rehearse_scenario::fault::Fault;
 use rehearse_scenario::pick::AgentSelector;
-use rehearse_scenario::probe::Condition;
+use rehearse_scenario::probe::{
+    AllocationsProbe, Condition, MembersProbe, NodesProbe, SameAllocationsProbe, VersionProbe,
+    VotersProbe,
+};
 use rehearse_scenario::scenario::Scenario;
 use rehearse_scenario::step::{
     ApiCallStep, ClientCertificateChoice, Dispatch, ForEach, Start, Step, TokenSent,
@@ -118,11 +121,14 @@ fn unsuited(step: &Step, scenario: &Scenario, facts: &Facts) -> Option<String> {
         );
     }
     match step.condition()? {
-        Condition::Nodes { ready: Some(_) } if facts.nodes != scenario.clients => Some(format!(
-            "it counts on exactly {} nodes, and the cluster has {}",
-            scenario.clients, facts.nodes
-        )),
-        Condition::Voters { healthy: Some(_) } | Condition::Members { alive: Some(_) }
+        Condition::Nodes(NodesProbe { ready: Some(_) }) if facts.nodes != scenario.clients => {
+            Some(format!(
+                "it counts on exactly {} nodes, and the cluster has {}",
+                scenario.clients, facts.nodes
+            ))
+        }
+        Condition::Voters(VotersProbe { healthy: Some(_) })
+        | Condition::Members(MembersProbe { alive: Some(_) })
             if facts.servers != scenario.servers =>
         {
             Some(format!(
@@ -146,7 +152,7 @@ fn asks_clients(step: &Step, disturbs: bool) -> bool {
     call(step)
         .and_then(|call| call.at.as_ref())
         .is_some_and(|pick| pick.may_choose(Role::Client))
-        || (disturbs && matches!(step.condition(), Some(Condition::Nodes { .. })))
+        || (disturbs && matches!(step.condition(), Some(Condition::Nodes(_))))
 }
 
 /// Returns whether a step changes something that neither the end of the run nor `heal` undoes.
@@ -173,7 +179,10 @@ pub(super) fn fits_any_size(scenario: &Scenario) -> bool {
             )
             || matches!(
                 step.condition(),
-                Some(Condition::Allocations { nodes: Some(_), .. })
+                Some(Condition::Allocations(AllocationsProbe {
+                    nodes: Some(_),
+                    ..
+                }))
             )
     });
     scenario.needs().is_empty() && !counts_on_agents
@@ -189,7 +198,7 @@ pub(super) fn follows_job(step: &Step) -> bool {
 }
 
 pub(super) fn expects_same_allocations(step: &Step) -> bool {
-    matches!(step.condition(), Some(Condition::SameAllocations { .. }))
+    matches!(step.condition(), Some(Condition::SameAllocations(_)))
 }
 
 pub(super) fn sends_requests(step: &Step) -> bool {
@@ -202,12 +211,7 @@ pub(super) fn sends_requests(step: &Step) -> bool {
             })
     ) || matches!(
         step.condition(),
-        Some(
-            Condition::Service { .. }
-                | Condition::OwnServices { .. }
-                | Condition::OwnJob { .. }
-                | Condition::Answers { .. }
-        )
+        Some(Condition::Service(_) | Condition::OwnJob(_) | Condition::Answers(_))
     )
 }
 
@@ -215,7 +219,7 @@ pub(super) fn sends_requests(step: &Step) -> bool {
 pub(super) fn needs_new_job(step: &Step, id: &str) -> bool {
     matches!(step, Step::Revert(revert) if revert.job == id)
         || matches!(step, Step::StopJob(stop) if stop.purge && stop.job == id)
-        || matches!(step.condition(), Some(Condition::Version { job, .. } | Condition::SameAllocations { job, .. }) if job == id)
+        || matches!(step.condition(), Some(Condition::Version(VersionProbe { job, .. }) | Condition::SameAllocations(SameAllocationsProbe { job, .. })) if job == id)
 }
 
 fn call(step: &Step) -> Option<&ApiCallStep> {

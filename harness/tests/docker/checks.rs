@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 
 use rehearse_cluster::process;
 use rehearse_nomad::target::Capability;
-use rehearse_scenario::probe::probe_words;
+use rehearse_scenario::probe::PROBES;
 use rehearse_scenario::report::Report;
 use rehearse_scenario::scenario::{self, ENDING, Scenario};
 use rehearse_scenario::workload::WORKLOADS;
@@ -124,7 +124,7 @@ async fn run(check: Check) {
 
 fn every_probe_and_measurement_has_a_check() {
     let checks = all_checks();
-    for probe in probe_words() {
+    for probe in PROBES {
         let step = format!("expect \"{}\"", probe.name);
         let fails_at_it = |check: &Check| {
             let last = check

@@ -11,7 +11,7 @@ use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::timeline::TimelineRecorder;
 use rehearse_scenario::fault::Fault;
 use rehearse_scenario::grammar::ArgumentType;
-use rehearse_scenario::probe::probe_words;
+use rehearse_scenario::probe::PROBES;
 use rehearse_scenario::scenario;
 use rehearse_scenario::step::{ActiveFaults, Step, StepContext, StepError, StepPosition};
 
@@ -59,7 +59,7 @@ const SECOND_VERSION: [(&str, &str); 2] = [
 ];
 
 fn every_probe_that_names_a_job_has_a_row() {
-    let mut words = Vec::from_iter(probe_words());
+    let mut words = Vec::from_iter(PROBES.iter());
     words.retain(|word| {
         word.name == "registered" || word.args.iter().any(|arg| arg.of == ArgumentType::Job)
     });

@@ -71,20 +71,20 @@ pub(super) fn explains(outcome: &ComparisonOutcome, row: &MeasureRow, side: usiz
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::probe::{AnyProbe, Condition};
+    use crate::probe::{Condition, DeploymentProbe};
     use crate::step::{Expect, Step};
 
     /// Returns the names of the measurements, each with whether it waits for a deployment to go well.
     fn measured(steps: &[Step]) -> Vec<(String, bool)> {
         let of = |step: &Step| match step {
             Step::Expect(Expect {
-                that: AnyProbe::Released(that),
+                that: Condition::Released(that),
                 measured_as: Some(name),
                 ..
             }) => {
                 let deploys = match that {
-                    Condition::Deployment { status, .. } => status == "successful",
-                    other => matches!(other, Condition::Canaries { .. }),
+                    Condition::Deployment(DeploymentProbe { status, .. }) => status == "successful",
+                    other => matches!(other, Condition::Canaries(_)),
                 };
                 vec![(name.clone(), deploys)]
             }

@@ -184,7 +184,7 @@ impl LiveRunGuard {
 
     /// Returns why a failed step says nothing about the cluster: a drain has waited only for other people's jobs.
     pub(crate) async fn excuse(&self, context: &StepContext<'_>, step: &Step) -> Option<String> {
-        if !matches!(step.awaited(), Some(Condition::Drained { .. })) {
+        if !matches!(step.awaited(), Some(Condition::Drained(_))) {
             return None;
         }
         let mut drained = BTreeSet::new();

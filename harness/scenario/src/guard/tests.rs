@@ -13,7 +13,7 @@ use crate::fake::{self, Defects, FakeTarget, Live};
 use crate::fault::Fault;
 use crate::job::JobName;
 use crate::pick::AgentSelector;
-use crate::probe::Condition;
+use crate::probe::{Condition, DrainedProbe};
 use crate::step::inputs::StepInputs;
 use crate::step::{ActiveFaults, Expect, Inject, StepPosition, When, heal_all};
 
@@ -311,7 +311,7 @@ async fn a_drain_that_waits_for_another_job_is_inconclusive() {
         .await
         .unwrap();
         let never = Step::Expect(Expect::new(
-            Condition::Drained { nodes: 3 },
+            Condition::Drained(DrainedProbe { nodes: 3 }),
             When::Within,
             Duration::from_secs(3),
         ));

@@ -10,7 +10,7 @@ use super::replacement::{Impact, Replacement, SAMPLE_JOB, SAMPLE_JOB_V2, is_samp
 use crate::fault::Fault;
 use crate::job::{JobTestMode, JobsAtStart, ScenarioJob, ScenarioJobs};
 use crate::pick::AgentSelector;
-use crate::probe::Condition;
+use crate::probe::{AnswersProbe, Condition, OwnJobProbe};
 use crate::scenario::{JOB_RESTART, JOB_START, JOB_TEMPLATE, Scenario};
 use crate::step::{
     Check, CheckPhase, Dispatch, Disturbance, Expect, Heal, Hold, Launch, Parallel, PoststopCheck,
@@ -251,7 +251,10 @@ fn run_batch_jobs(scenario_jobs: &ScenarioJobs, must_end: bool, grace: Duration)
         }
         let mut expected = own.expected(false, false);
         (expected.must_end, expected.grace) = (must_end, grace);
-        waits.push(expect(Condition::OwnJob { job, expected }, within + grace));
+        waits.push(expect(
+            Condition::OwnJob(OwnJobProbe { job, expected }),
+            within + grace,
+        ));
     }
     steps.extend(side_by_side(scenario_jobs, waits));
     steps
@@ -288,7 +291,10 @@ fn tests(
 ) -> impl Iterator<Item = Step> {
     let answers = scenario_jobs.requests().map(|(endpoint, request)| {
         let (endpoint, request) = (Box::new(replacement.current(endpoint)), request.clone());
-        expect(Condition::Answers { endpoint, request }, ANSWERS_WITHIN)
+        expect(
+            Condition::Answers(AnswersProbe { endpoint, request }),
+            ANSWERS_WITHIN,
+        )
     });
     let check = scenario_jobs.check.iter();
     answers.chain(check.map(move |command| Step::Check(Check::in_phase(command, phase))))

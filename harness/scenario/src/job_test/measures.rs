@@ -17,12 +17,10 @@ impl ScenarioJobs {
         for step in scenario.all_steps() {
             match step {
                 Step::Expect(Expect {
+                    that,
                     measured_as: Some(name),
                     ..
                 }) => {
-                    let Some(that) = step.condition() else {
-                        continue;
-                    };
                     let job = that.job();
                     let prefix = format!("{}_", as_word(job.unwrap_or_default()));
                     add_without_prefix(measures, name, &prefix);

@@ -12,7 +12,9 @@ use crate::job::adapt::json::{count, field_texts};
 use crate::job::http_check::PortCheck;
 use crate::job::{ScenarioJob, ScenarioJobs, ServiceEndpoint};
 use crate::pick::{AgentSelector, CompanionPick};
-use crate::probe::Condition;
+use crate::probe::{
+    Condition, ConsulServicesProbe, DeploymentProbe, OwnJobProbe, SameAllocationsProbe,
+};
 use crate::step::{
     ApiCallStep, Expect, ForEach, InRegion, Measure, Parallel, PromoteWhenHealthy, Start,
     StartLoad, Step, Submit, WatchRollout, When, all_steps,
@@ -126,7 +128,7 @@ impl<'a> Replacement<'a> {
         for step in all {
             self.is_deployed &= !step.disturbs();
             steps.extend(self.step(step));
-            self.is_deployed |= matches!(step.awaited(), Some(Condition::Deployment { .. }));
+            self.is_deployed |= matches!(step.awaited(), Some(Condition::Deployment(_)));
         }
         steps
     }
@@ -146,15 +148,12 @@ impl<'a> Replacement<'a> {
             }
             Step::Submit(Submit { to: None, .. }) if submits(step, SAMPLE_JOB) => self.register(),
             Step::Submit(Submit { name, to: None, .. }) if name == SAMPLE_JOB_V2 => self.update(),
-            Step::Expect(expect) => match expect.condition() {
-                Some(that) if expect.waits() => self.expect(that, expect),
-                Some(that) => self
-                    .conditions(that)
-                    .into_iter()
-                    .map(|that| Step::Expect(Expect::new(that, expect.when, expect.time)))
-                    .collect(),
-                None => vec![step.clone()],
-            },
+            Step::Expect(expect) if expect.waits() => self.expect(&expect.that, expect),
+            Step::Expect(expect) => self
+                .conditions(&expect.that)
+                .into_iter()
+                .map(|that| Step::Expect(Expect::new(that, expect.when, expect.time)))
+                .collect(),
             Step::Call(call)
                 if call.save.is_empty()
                     && call.method == "GET"
@@ -267,7 +266,7 @@ impl<'a> Replacement<'a> {
             .scenario_jobs
             .endpoints()
             .any(|endpoint| endpoint.is_optional);
-        if matches!(that, Condition::Service { .. }) {
+        if matches!(that, Condition::Service(_)) {
             if self.is_deployed && expect.when == When::Eventually {
                 time = DEPLOYED_ANSWERS_WITHIN;
             }
@@ -275,8 +274,8 @@ impl<'a> Replacement<'a> {
                 time += self.grace();
             }
         }
-        let waits_for_jobs = that.job().is_some() || matches!(that, Condition::Drained { .. });
-        let are_starting = !self.is_deployed || matches!(that, Condition::Deployment { .. });
+        let waits_for_jobs = that.job().is_some() || matches!(that, Condition::Drained(_));
+        let are_starting = !self.is_deployed || matches!(that, Condition::Deployment(_));
         let (mut steps, mut names) = (Vec::new(), Vec::new());
         for that in self.conditions(that) {
             let measured_as = measured_as.map(|name| match that.job() {
@@ -347,10 +346,10 @@ impl<'a> Replacement<'a> {
                 .requests()
                 .all(|(to, _)| to.service != endpoint.service);
         }
-        Condition::OwnJob {
+        Condition::OwnJob(OwnJobProbe {
             job: job.id.clone(),
             expected,
-        }
+        })
     }
 
     /// Like [`Self::runs`]. In `app`, a single instance may be away for as long as its client is.
@@ -359,7 +358,7 @@ impl<'a> Replacement<'a> {
         if self.scenario_jobs.mode.is_app()
             && self.is_disturbed
             && self.impact == Impact::Clients
-            && let Condition::OwnJob { expected, .. } = &mut that
+            && let Condition::OwnJob(OwnJobProbe { expected, .. }) = &mut that
         {
             expected
                 .counts
@@ -450,34 +449,38 @@ impl<'a> Replacement<'a> {
             .filter(|job| is_for_all || self.scenario_jobs.is_aimed_at(job));
         match that {
             _ if that.job() != Some(SAMPLE_JOB) => vec![that.clone()],
-            Condition::Version { .. }
-            | Condition::TaskEvent { .. }
-            | Condition::TaskOutput { .. }
-            | Condition::FailedAllocations { .. } => vec![that.clone()],
-            Condition::ConsulServices { .. } => {
+            Condition::Version(_)
+            | Condition::TaskEvent(_)
+            | Condition::TaskOutput(_)
+            | Condition::FailedAllocations(_) => vec![that.clone()],
+            Condition::ConsulServices(_) => {
                 // If no job has a Consul service, the check says so.
                 let has_none = !jobs.clone().any(|job| has_consul_service(job));
                 jobs.filter(|job| has_none || has_consul_service(job))
-                    .map(|job| Condition::ConsulServices {
-                        job: job.id.clone(),
+                    .map(|job| {
+                        Condition::ConsulServices(ConsulServicesProbe {
+                            job: job.id.clone(),
+                        })
                     })
                     .collect()
             }
-            Condition::SameAllocations { restarts, .. } => jobs
-                .map(|job| Condition::SameAllocations {
-                    job: job.id.clone(),
-                    running: job.instances,
-                    restarts: *restarts,
+            Condition::SameAllocations(SameAllocationsProbe { restarts, .. }) => jobs
+                .map(|job| {
+                    Condition::SameAllocations(SameAllocationsProbe {
+                        job: job.id.clone(),
+                        running: job.instances,
+                        restarts: *restarts,
+                    })
                 })
                 .collect(),
-            Condition::Deployment { status, .. } => jobs
+            Condition::Deployment(DeploymentProbe { status, .. }) => jobs
                 .filter(|job| !self.is_updated || self.has_updated(job))
                 .map(|job| {
                     if job.has_deployment(self.has_updated(job)) {
-                        Condition::Deployment {
+                        Condition::Deployment(DeploymentProbe {
                             job: job.id.clone(),
                             status: status.clone(),
-                        }
+                        })
                     } else {
                         self.runs(job, false)
                     }
@@ -485,7 +488,7 @@ impl<'a> Replacement<'a> {
                 .collect(),
             // Other conditions say nothing about the user's jobs. Expect as many instances as their files ask for.
             _ => jobs
-                .map(|job| self.survives(job, matches!(that, Condition::Service { .. })))
+                .map(|job| self.survives(job, matches!(that, Condition::Service(_))))
                 .collect(),
         }
     }

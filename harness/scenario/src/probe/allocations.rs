@@ -2,21 +2,22 @@
 
 use std::fmt;
 
+use async_trait::async_trait;
 use rehearse_nomad::client::cause;
 use rehearse_nomad::client::types::{AllocStub, ClientStatus, Evaluation};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::PollOutcome;
+use serde::Serialize;
 
 use super::evidence::{EvidenceSubject, Grounds, OnStaleEvidence, ProbeEvidence, of_running};
-use super::{Condition, deployment};
+use super::{Condition, Probe, deployment};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::lists::{joined, tally};
 use crate::plural::counted;
 use crate::probe::look::answer;
 use crate::step::StepContext;
 
-/// The syntax in scripts.
-pub const WORD: Keyword<Condition> = Keyword {
+pub(super) const WORD: Keyword<Condition> = Keyword {
     name: "allocations",
     about: "exactly this many allocations of a job are running, and should be",
     args: &[
@@ -30,88 +31,103 @@ pub const WORD: Keyword<Condition> = Keyword {
         ),
     ],
     takes: &[],
-    build: |args| Condition::Allocations {
-        job: args.text("job"),
-        running: args.opt_size("running").unwrap_or_default(),
-        nodes: args.opt_size("nodes"),
-        per_node: args.opt_size("per_node"),
+    build: |args| {
+        Condition::Allocations(AllocationsProbe {
+            job: args.text("job"),
+            running: args.opt_size("running").unwrap_or_default(),
+            nodes: args.opt_size("nodes"),
+            per_node: args.opt_size("per_node"),
+        })
     },
 };
 
-/// Checks that exactly `running` allocations run and should run. If given, they must be on exactly `nodes`
-/// nodes, with at most `per_node` on each.
-pub async fn look(
-    agents: &AgentDirectory,
-    job: &str,
-    running: usize,
-    nodes: Option<usize>,
-    per_node: Option<usize>,
-) -> PollOutcome<String> {
-    let allocations = answer!(agents.job_allocations(job).await);
-    let running_now = allocations.iter().filter(|alloc| alloc.is_running());
-    let by_node = tally(running_now.map(|alloc| &alloc.node_id));
-    let most_on_one_node = by_node.values().copied().max().unwrap_or_default();
-    let mut seen = in_words(&allocations);
-    if nodes.is_some() || per_node.is_some() {
-        let used = counted(by_node.len(), "node");
-        seen.push_str(&format!(", on {used}, at most {most_on_one_node} on one"));
-    }
-    if by_node.values().sum::<usize>() == running
-        && nodes.is_none_or(|nodes| nodes == by_node.len())
-        && per_node.is_none_or(|limit| most_on_one_node <= limit)
-    {
-        return PollOutcome::Done(seen);
-    }
-    if let Some(why) = deployment::waits_for_promotion(agents, job).await {
-        seen.push_str(&format!("; {why}"));
-    }
-    PollOutcome::NotYet(seen)
+/// This many allocations of a job run.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct AllocationsProbe {
+    pub job: String,
+    /// How many.
+    pub running: usize,
+    /// The number of different nodes that they run on.
+    pub nodes: Option<usize>,
+    /// The highest number of allocations on one node.
+    pub per_node: Option<usize>,
 }
 
-/// An allocation that is told to stop does not count as running, although its tasks may take a while to exit.
-pub(super) async fn evidence(
-    context: &StepContext<'_>,
-    agents: &AgentDirectory,
-    job: &str,
-    running: usize,
-) -> Grounds {
-    let mut evidence = of_running(context, agents, job).await?;
-    if running == 0 {
-        let all = crate::step::fresh::with_ended_tasks(context, agents)
-            .await
-            .job_allocations(job)
-            .await
-            .map_err(|error| error.to_string())?;
-        if let Some(alloc) = all
-            .iter()
-            .find(|alloc| alloc.client_status == ClientStatus::Running && alloc.is_told_to_stop())
-        {
-            evidence.push(ProbeEvidence {
-                about: EvidenceSubject::Job(job.to_owned()),
-                time: None,
-                doubt: format!("`{}` is still stopping", alloc.name),
-                if_old: OnStaleEvidence::WaitUnlessThroughout,
-            });
+impl fmt::Display for AllocationsProbe {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let job = &self.job;
+        write!(
+            f,
+            "{} of `{job}` running",
+            counted(self.running, "allocation")
+        )?;
+        if let Some(nodes) = self.nodes {
+            write!(f, " on {}", counted(nodes, "node"))?;
+        }
+        match self.per_node {
+            Some(limit) => write!(f, ", at most {limit} on one"),
+            None => Ok(()),
         }
     }
-    Ok(evidence)
 }
 
-/// Writes a description of the condition.
-pub(super) fn write_description(
-    f: &mut fmt::Formatter<'_>,
-    job: &str,
-    running: usize,
-    nodes: Option<usize>,
-    per_node: Option<usize>,
-) -> fmt::Result {
-    write!(f, "{} of `{job}` running", counted(running, "allocation"))?;
-    if let Some(nodes) = nodes {
-        write!(f, " on {}", counted(nodes, "node"))?;
+#[async_trait]
+impl Probe for AllocationsProbe {
+    /// Checks that exactly `running` allocations run and should run. If given, they must be on exactly `nodes`
+    /// nodes, with at most `per_node` on each.
+    async fn look(&self, _: &StepContext<'_>, agents: &AgentDirectory) -> PollOutcome<String> {
+        let job = self.job.as_str();
+        let allocations = answer!(agents.job_allocations(job).await);
+        let running_now = allocations.iter().filter(|alloc| alloc.is_running());
+        let by_node = tally(running_now.map(|alloc| &alloc.node_id));
+        let most_on_one_node = by_node.values().copied().max().unwrap_or_default();
+        let mut seen = in_words(&allocations);
+        if self.nodes.is_some() || self.per_node.is_some() {
+            let used = counted(by_node.len(), "node");
+            seen.push_str(&format!(", on {used}, at most {most_on_one_node} on one"));
+        }
+        if by_node.values().sum::<usize>() == self.running
+            && self.nodes.is_none_or(|nodes| nodes == by_node.len())
+            && self.per_node.is_none_or(|limit| most_on_one_node <= limit)
+        {
+            return PollOutcome::Done(seen);
+        }
+        if let Some(why) = deployment::waits_for_promotion(agents, job).await {
+            seen.push_str(&format!("; {why}"));
+        }
+        PollOutcome::NotYet(seen)
     }
-    match per_node {
-        Some(limit) => write!(f, ", at most {limit} on one"),
-        None => Ok(()),
+
+    /// An allocation that is told to stop does not count as running, although its tasks may take a while to exit.
+    async fn evidence(&self, context: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
+        let job = self.job.as_str();
+        let mut evidence = of_running(context, agents, job).await?;
+        if self.running == 0 {
+            let all = crate::step::fresh::with_ended_tasks(context, agents)
+                .await
+                .job_allocations(job)
+                .await
+                .map_err(|error| error.to_string())?;
+            if let Some(alloc) = all.iter().find(|alloc| {
+                alloc.client_status == ClientStatus::Running && alloc.is_told_to_stop()
+            }) {
+                evidence.push(ProbeEvidence {
+                    about: EvidenceSubject::Job(job.to_owned()),
+                    time: None,
+                    doubt: format!("`{}` is still stopping", alloc.name),
+                    if_old: OnStaleEvidence::WaitUnlessThroughout,
+                });
+            }
+        }
+        Ok(evidence)
+    }
+
+    fn job(&self) -> Option<&str> {
+        Some(&self.job)
+    }
+
+    fn job_mut(&mut self) -> Option<&mut String> {
+        Some(&mut self.job)
     }
 }
 

@@ -1,15 +1,20 @@
 //! Checks whether a job's canaries wait for a promotion.
 
+use std::fmt;
+
+use async_trait::async_trait;
 use rehearse_nomad::client::types::DeploymentStatus;
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::PollOutcome;
+use serde::Serialize;
 
-use super::{Condition, deployment};
+use super::evidence::{Grounds, of_running};
+use super::{Condition, Probe, deployment};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::probe::look::answer;
+use crate::step::StepContext;
 
-/// The syntax in scripts.
-pub const WORD: Keyword<Condition> = Keyword {
+pub(super) const WORD: Keyword<Condition> = Keyword {
     name: "canaries",
     about: "exactly this many canaries of the job's newest version are healthy, and the deployment \
             waits to be promoted",
@@ -18,53 +23,85 @@ pub const WORD: Keyword<Condition> = Keyword {
         ArgumentSyntax::required("healthy", ArgumentType::Count, "how many"),
     ],
     takes: &[],
-    build: |args| Condition::Canaries {
-        job: args.text("job"),
-        healthy: args.opt_size("healthy").unwrap_or_default(),
+    build: |args| {
+        Condition::Canaries(CanariesProbe {
+            job: args.text("job"),
+            healthy: args.opt_size("healthy").unwrap_or_default(),
+        })
     },
 };
 
-/// Checks that the running deployment of the current version has exactly `healthy` healthy canaries.
-pub async fn look(agents: &AgentDirectory, job: &str, healthy: usize) -> PollOutcome<String> {
-    let registered = answer!(agents.ask(|api| async move { api.job(job).await }).await);
-    let latest = agents.ask(|api| async move { api.latest_deployment(job).await });
-    let deployment = answer!(latest.await);
-    let allocations = answer!(agents.job_allocations(job).await);
-    let Some(deployment) =
-        deployment.filter(|deployment| deployment.job_version == registered.version)
-    else {
-        return PollOutcome::NotYet(format!(
-            "no deployment of version {} yet",
-            registered.version
-        ));
-    };
-    let count = allocations
-        .iter()
-        .filter(|alloc| alloc.job_version == registered.version)
-        .filter(|alloc| alloc.is_running() && alloc.is_healthy())
-        .filter(|alloc| {
-            let status = alloc.deployment_status.as_ref();
-            status.is_some_and(|status| status.canary)
-        })
-        .count();
-    let seen = format!(
-        "{}, {}",
-        healthy_in_words(count),
-        deployment::in_words(&deployment)
-    );
-    match deployment.status {
-        DeploymentStatus::Running if !deployment::needs_promotion(&deployment) => {
-            PollOutcome::Never(format!("{seen}; it needs no promotion"))
-        }
-        DeploymentStatus::Running if count == healthy => PollOutcome::Done(seen),
-        DeploymentStatus::Failed | DeploymentStatus::Cancelled | DeploymentStatus::Successful => {
-            PollOutcome::Never(seen)
-        }
-        _ => PollOutcome::NotYet(seen),
+/// This many canaries of a job's latest deployment are healthy and wait for a promotion.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct CanariesProbe {
+    pub job: String,
+    /// How many.
+    pub healthy: usize,
+}
+
+impl fmt::Display for CanariesProbe {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let job = &self.job;
+        write!(f, "{} of `{job}` waiting", healthy_in_words(self.healthy))
     }
 }
 
-pub(super) fn healthy_in_words(count: usize) -> String {
+#[async_trait]
+impl Probe for CanariesProbe {
+    async fn look(&self, _: &StepContext<'_>, agents: &AgentDirectory) -> PollOutcome<String> {
+        let job = self.job.as_str();
+        let registered = answer!(agents.ask(|api| async move { api.job(job).await }).await);
+        let latest = agents.ask(|api| async move { api.latest_deployment(job).await });
+        let deployment = answer!(latest.await);
+        let allocations = answer!(agents.job_allocations(job).await);
+        let Some(deployment) =
+            deployment.filter(|deployment| deployment.job_version == registered.version)
+        else {
+            return PollOutcome::NotYet(format!(
+                "no deployment of version {} yet",
+                registered.version
+            ));
+        };
+        let count = allocations
+            .iter()
+            .filter(|alloc| alloc.job_version == registered.version)
+            .filter(|alloc| alloc.is_running() && alloc.is_healthy())
+            .filter(|alloc| {
+                let status = alloc.deployment_status.as_ref();
+                status.is_some_and(|status| status.canary)
+            })
+            .count();
+        let seen = format!(
+            "{}, {}",
+            healthy_in_words(count),
+            deployment::in_words(&deployment)
+        );
+        match deployment.status {
+            DeploymentStatus::Running if !deployment::needs_promotion(&deployment) => {
+                PollOutcome::Never(format!("{seen}; it needs no promotion"))
+            }
+            DeploymentStatus::Running if count == self.healthy => PollOutcome::Done(seen),
+            DeploymentStatus::Failed
+            | DeploymentStatus::Cancelled
+            | DeploymentStatus::Successful => PollOutcome::Never(seen),
+            _ => PollOutcome::NotYet(seen),
+        }
+    }
+
+    async fn evidence(&self, context: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
+        of_running(context, agents, &self.job).await
+    }
+
+    fn job(&self) -> Option<&str> {
+        Some(&self.job)
+    }
+
+    fn job_mut(&mut self) -> Option<&mut String> {
+        Some(&mut self.job)
+    }
+}
+
+fn healthy_in_words(count: usize) -> String {
     let noun = if count == 1 { "canary" } else { "canaries" };
     format!("{count} healthy {noun}")
 }

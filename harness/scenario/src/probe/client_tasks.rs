@@ -12,11 +12,11 @@ use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{Capability, ClientTask};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use super::evidence::{Grounds, first_hand};
 use super::look::done_if;
-use super::{AnyProbe, Probe, log};
+use super::{Condition, Probe, log};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::pick::AgentSelector;
 use crate::plural::counted;
@@ -27,7 +27,7 @@ const INTERVAL: Duration = Duration::from_millis(500);
 /// How many tasks a message describes.
 const DESCRIBED_MAX: usize = 8;
 
-pub(super) const WORD: Keyword<AnyProbe> = Keyword {
+pub(super) const WORD: Keyword<Condition> = Keyword {
     name: "client_tasks",
     about: "exactly this many tasks of the job have a process or a container on these clients. It asks no server, so it \
             also works in an outage, and on a client that is cut off. It needs a local cluster of real Nomad",
@@ -48,7 +48,7 @@ pub(super) const WORD: Keyword<AnyProbe> = Keyword {
     ],
     takes: &[],
     build: |args| {
-        AnyProbe::ClientTasks(ClientTasks {
+        Condition::ClientTasks(ClientTasks {
             on: AgentSelector::of(args.word("on")),
             job: args.text("job"),
             task: args.opt_text("task"),
@@ -58,7 +58,7 @@ pub(super) const WORD: Keyword<AnyProbe> = Keyword {
     },
 };
 
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct ClientTasks {
     on: AgentSelector,
     pub(crate) job: String,

@@ -2,18 +2,24 @@
 //! parameterized job created.
 
 use std::collections::BTreeSet;
+use std::fmt;
+use std::time::Duration;
 
+use async_trait::async_trait;
 use rehearse_nomad::client::types::{AllocStub, ClientStatus};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::PollOutcome;
+use serde::Serialize;
 
+use super::evidence::{Grounds, of_scheduler};
 use super::health::{self, AllocationCheckStatus, AllocationHealth};
-use super::{Condition, allocations};
+use super::{Condition, Probe, allocations};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
+use crate::plural::counted;
 use crate::probe::look::answer;
+use crate::step::StepContext;
 
-/// The syntax in scripts.
-pub const WORD: Keyword<Condition> = Keyword {
+pub(super) const WORD: Keyword<Condition> = Keyword {
     name: "completed",
     about: "exactly this many allocations of a job, and of the jobs it dispatched or launched, ended \
             successfully; none failed, and no other is left. One whose task was killed, e.g. by a drain, does not \
@@ -27,38 +33,83 @@ pub const WORD: Keyword<Condition> = Keyword {
         ArgumentSyntax::required("allocations", ArgumentType::Count, "how many"),
     ],
     takes: &[],
-    build: |args| Condition::Completed {
-        job: args.text("job"),
-        allocations: args.opt_size("allocations").unwrap_or_default(),
+    build: |args| {
+        Condition::Completed(CompletedProbe {
+            job: args.text("job"),
+            allocations: args.opt_size("allocations").unwrap_or_default(),
+        })
     },
 };
 
-/// Checks that exactly `wanted` allocations have succeeded, and that no work is left.
-pub async fn look(agents: &AgentDirectory, job: &str, wanted: usize) -> PollOutcome<String> {
-    let (all, known) = tokio::join!(
-        agents.ask(|api| async move { api.all_allocations().await }),
-        agents.ask(|api| async move { api.job(job).await }),
-    );
-    let (all, known) = match (all, known) {
-        (Ok(all), Ok(known)) => (all, known),
-        (_, Err(error)) if error.status() == Some(404) => {
-            return PollOutcome::NotYet(format!("there is no job `{job}`"));
+/// Each allocation is a process that this machine has to start.
+const PATIENCE_PER_ALLOCATION: Duration = Duration::from_secs(2);
+
+/// This many allocations of a job and the jobs that it created are complete, and there are no others.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct CompletedProbe {
+    /// The job, which may be a periodic or parameterized one.
+    pub job: String,
+    /// How many.
+    pub allocations: usize,
+}
+
+impl fmt::Display for CompletedProbe {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let job = &self.job;
+        write!(
+            f,
+            "{} of `{job}` complete",
+            counted(self.allocations, "allocation")
+        )
+    }
+}
+
+#[async_trait]
+impl Probe for CompletedProbe {
+    async fn look(&self, _: &StepContext<'_>, agents: &AgentDirectory) -> PollOutcome<String> {
+        let job = self.job.as_str();
+        let (all, known) = tokio::join!(
+            agents.ask(|api| async move { api.all_allocations().await }),
+            agents.ask(|api| async move { api.job(job).await }),
+        );
+        let (all, known) = match (all, known) {
+            (Ok(all), Ok(known)) => (all, known),
+            (_, Err(error)) if error.status() == Some(404) => {
+                return PollOutcome::NotYet(format!("there is no job `{job}`"));
+            }
+            (Err(error), _) | (_, Err(error)) => return PollOutcome::failed(&error),
+        };
+        let all = allocations_of_job(all, job, known.create_index);
+        let seen = match evaluate(&all, self.allocations) {
+            PollOutcome::Done(seen) => seen,
+            other => return other,
+        };
+        let prefix = &format!("{job}/");
+        let children = agents.ask(|api| async move { api.jobs_with_prefix(prefix).await });
+        let children = answer!(children.await);
+        let placed: BTreeSet<&str> = all.iter().map(|alloc| alloc.job_id.as_str()).collect();
+        let mut waiting = children.iter().filter(|id| !placed.contains(id.as_str()));
+        match waiting.next() {
+            Some(id) => PollOutcome::NotYet(format!("{seen}, and `{id}` has no allocation yet")),
+            None => PollOutcome::Done(seen),
         }
-        (Err(error), _) | (_, Err(error)) => return PollOutcome::failed(&error),
-    };
-    let all = allocations_of_job(all, job, known.create_index);
-    let seen = match evaluate(&all, wanted) {
-        PollOutcome::Done(seen) => seen,
-        other => return other,
-    };
-    let prefix = &format!("{job}/");
-    let children = agents.ask(|api| async move { api.jobs_with_prefix(prefix).await });
-    let children = answer!(children.await);
-    let placed: BTreeSet<&str> = all.iter().map(|alloc| alloc.job_id.as_str()).collect();
-    let mut waiting = children.iter().filter(|id| !placed.contains(id.as_str()));
-    match waiting.next() {
-        Some(id) => PollOutcome::NotYet(format!("{seen}, and `{id}` has no allocation yet")),
-        None => PollOutcome::Done(seen),
+    }
+
+    async fn evidence(&self, _: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
+        of_scheduler(agents, &self.job).await
+    }
+
+    fn job(&self) -> Option<&str> {
+        Some(&self.job)
+    }
+
+    fn job_mut(&mut self) -> Option<&mut String> {
+        Some(&mut self.job)
+    }
+
+    fn patience(&self) -> Duration {
+        let allocations = u32::try_from(self.allocations).unwrap_or(u32::MAX);
+        super::PATIENCE + PATIENCE_PER_ALLOCATION * allocations
     }
 }
 

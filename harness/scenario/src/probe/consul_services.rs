@@ -1,15 +1,23 @@
 //! Compares Consul's catalog with what Nomad runs. Proxies and DNS only know the catalog.
 
+use std::fmt;
+use std::time::Duration;
+
+use async_trait::async_trait;
 use rehearse_nomad::client::{ApiError, segment};
 use rehearse_nomad::companion::Product;
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::PollOutcome;
+use rehearse_nomad::target::Capability;
+use serde::Serialize;
 use serde_json::Value;
 
-use super::Condition;
+use super::evidence::{Grounds, of_running};
+use super::{Condition, Probe};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::job::adapt::json::{list, text};
 use crate::plural::counted;
+use crate::step::StepContext;
 
 pub(super) const WORD: Keyword<Condition> = Keyword {
     name: "consul_services",
@@ -20,10 +28,57 @@ pub(super) const WORD: Keyword<Condition> = Keyword {
         "the job",
     )],
     takes: &[],
-    build: |args| Condition::ConsulServices {
-        job: args.text("job"),
+    build: |args| {
+        Condition::ConsulServices(ConsulServicesProbe {
+            job: args.text("job"),
+        })
     },
 };
+
+/// Consul lists exactly the running instances of a job as healthy.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct ConsulServicesProbe {
+    pub job: String,
+}
+
+impl fmt::Display for ConsulServicesProbe {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let job = &self.job;
+        write!(
+            f,
+            "exactly the running instances of `{job}` healthy in Consul"
+        )
+    }
+}
+
+#[async_trait]
+impl Probe for ConsulServicesProbe {
+    async fn look(&self, _: &StepContext<'_>, agents: &AgentDirectory) -> PollOutcome<String> {
+        compare(agents, &self.job)
+            .await
+            .unwrap_or_else(|error| PollOutcome::Silent(error.to_string()))
+    }
+
+    async fn evidence(&self, context: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
+        of_running(context, agents, &self.job).await
+    }
+
+    fn job(&self) -> Option<&str> {
+        Some(&self.job)
+    }
+
+    fn job_mut(&mut self) -> Option<&mut String> {
+        Some(&mut self.job)
+    }
+
+    fn needs(&self) -> Vec<Capability> {
+        vec![Capability::Consul]
+    }
+
+    fn patience(&self) -> Duration {
+        super::PATIENCE_WITH_GOSSIP
+    }
+}
 
 /// Returns the group and the name of each Consul service of a job. Names that only a client knows are left out.
 pub(crate) fn of_job(job: &Value) -> Vec<(&str, &str)> {
@@ -37,12 +92,6 @@ pub(crate) fn of_job(job: &Value) -> Vec<(&str, &str)> {
             .map(|service| (text(group, "Name"), text(service, "Name")))
     });
     of_groups.filter(|(_, name)| !name.contains("${")).collect()
-}
-
-pub(super) async fn look(agents: &AgentDirectory, job: &str) -> PollOutcome<String> {
-    compare(agents, job)
-        .await
-        .unwrap_or_else(|error| PollOutcome::Silent(error.to_string()))
 }
 
 async fn compare(agents: &AgentDirectory, job: &str) -> Result<PollOutcome<String>, ApiError> {

@@ -1,16 +1,21 @@
 //! Checks the state of a job's latest deployment.
 
+use std::fmt;
+
+use async_trait::async_trait;
 use rehearse_nomad::client::types::{Deployment, DeploymentStatus};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::PollOutcome;
+use serde::Serialize;
 
-use super::Condition;
+use super::evidence::{Grounds, first_hand};
+use super::{Condition, Probe};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::lists::joined;
 use crate::probe::look::answer;
+use crate::step::{StepContext, submitted};
 
-/// The syntax in scripts.
-pub const WORD: Keyword<Condition> = Keyword {
+pub(super) const WORD: Keyword<Condition> = Keyword {
     name: "deployment",
     about: "the deployment of the job's current version has ended",
     args: &[
@@ -22,9 +27,11 @@ pub const WORD: Keyword<Condition> = Keyword {
         ),
     ],
     takes: &[],
-    build: |args| Condition::Deployment {
-        job: args.text("job"),
-        status: args.opt_text("status").unwrap_or(SUCCESSFUL.to_owned()),
+    build: |args| {
+        Condition::Deployment(DeploymentProbe {
+            job: args.text("job"),
+            status: args.opt_text("status").unwrap_or(SUCCESSFUL.to_owned()),
+        })
     },
 };
 
@@ -33,9 +40,46 @@ const SUCCESSFUL: &str = "successful";
 /// Not all instances became healthy. The job may have been reverted or not.
 const FAILED: &str = "failed";
 
+/// The latest deployment of a job's current version has ended.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct DeploymentProbe {
+    pub job: String,
+    /// The status with which it ended: `successful` or `failed`.
+    pub status: String,
+}
+
+impl fmt::Display for DeploymentProbe {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "the deployment of `{}` {}", self.job, self.status)
+    }
+}
+
+#[async_trait]
+impl Probe for DeploymentProbe {
+    async fn look(
+        &self,
+        context: &StepContext<'_>,
+        agents: &AgentDirectory,
+    ) -> PollOutcome<String> {
+        submitted::look(context, agents, &self.job, &self.status).await
+    }
+
+    async fn evidence(&self, _: &StepContext<'_>, _: &AgentDirectory) -> Grounds {
+        first_hand()
+    }
+
+    fn job(&self) -> Option<&str> {
+        Some(&self.job)
+    }
+
+    fn job_mut(&mut self) -> Option<&mut String> {
+        Some(&mut self.job)
+    }
+}
+
 /// Checks that the deployment of the job's current version ended with this status. If it ended with another
 /// one, the condition can never become true.
-pub async fn look(agents: &AgentDirectory, job: &str, wanted: &str) -> PollOutcome<String> {
+pub(crate) async fn look(agents: &AgentDirectory, job: &str, wanted: &str) -> PollOutcome<String> {
     let registered = answer!(agents.ask(|api| async move { api.job(job).await }).await);
     let latest = agents.ask(|api| async move { api.latest_deployment(job).await });
     let Some(deployment) = answer!(latest.await) else {

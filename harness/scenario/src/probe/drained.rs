@@ -1,18 +1,22 @@
 //! Checks how many nodes are completely drained.
 
+use std::fmt;
+
+use async_trait::async_trait;
 use rehearse_nomad::client::Query;
 use rehearse_nomad::client::types::{ClientStatus, DesiredStatus, Eligibility};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::PollOutcome;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
-use super::Condition;
+use super::evidence::{Grounds, first_hand};
+use super::{Condition, Probe};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::plural::counted;
 use crate::probe::look::{answer, done_if};
+use crate::step::StepContext;
 
-/// The syntax in scripts.
-pub const WORD: Keyword<Condition> = Keyword {
+pub(super) const WORD: Keyword<Condition> = Keyword {
     name: "drained",
     about: "exactly this many nodes are drained: they get no new work, and their tasks have ended, except those of \
             system jobs that may stay",
@@ -22,10 +26,36 @@ pub const WORD: Keyword<Condition> = Keyword {
         "how many",
     )],
     takes: &[],
-    build: |args| Condition::Drained {
-        nodes: args.opt_size("nodes").unwrap_or_default(),
+    build: |args| {
+        Condition::Drained(DrainedProbe {
+            nodes: args.opt_size("nodes").unwrap_or_default(),
+        })
     },
 };
+
+/// This many nodes are completely drained.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct DrainedProbe {
+    /// How many.
+    pub nodes: usize,
+}
+
+impl fmt::Display for DrainedProbe {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} drained", counted(self.nodes, "node"))
+    }
+}
+
+#[async_trait]
+impl Probe for DrainedProbe {
+    async fn look(&self, _: &StepContext<'_>, agents: &AgentDirectory) -> PollOutcome<String> {
+        look_at(agents, None, self.nodes).await
+    }
+
+    async fn evidence(&self, _: &StepContext<'_>, _: &AgentDirectory) -> Grounds {
+        first_hand()
+    }
+}
 
 /// An allocation in a list, with the type of its job.
 #[derive(Default, Deserialize)]
@@ -51,12 +81,8 @@ impl Placed {
 }
 
 /// Checks that exactly `wanted` nodes are ineligible, no longer draining, and empty. Nomad ends a drain when it has
-/// asked the last task to stop, and an ineligible node may never have been drained.
-pub async fn look(agents: &AgentDirectory, wanted: usize) -> PollOutcome<String> {
-    look_at(agents, None, wanted).await
-}
-
-/// Like [`look`], for the node with this name, or for all.
+/// asked the last task to stop, and an ineligible node may never have been drained. With a `name`, only that node
+/// counts.
 pub async fn look_at(
     agents: &AgentDirectory,
     name: Option<&str>,

@@ -1,11 +1,11 @@
 //! What a probe's answer rests on, and how old that is. `step/fresh.rs` decides whether it counts.
 
 use std::collections::BTreeSet;
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use futures::future::join_all;
 use rehearse_nomad::client::ApiError;
-use rehearse_nomad::client::types::EvalStatus;
+use rehearse_nomad::client::types::{AllocStub, EvalStatus};
 use rehearse_nomad::directory::{AgentDirectory, AgentWithApi};
 use rehearse_nomad::spec::AgentName;
 
@@ -66,6 +66,30 @@ pub(crate) fn first_hand() -> Grounds {
 /// Converts a time of the clock. One in the future is now.
 pub(super) fn instant_of(time: SystemTime) -> Option<Instant> {
     Instant::now().checked_sub(time.elapsed().unwrap_or_default())
+}
+
+/// Converts a time in nanoseconds since 1970.
+pub(super) fn at_nanos(nanos: i64) -> Option<Instant> {
+    instant_of(UNIX_EPOCH + Duration::from_nanos(nanos.unsigned_abs()))
+}
+
+/// For something that has happened in an allocation. The first part is about its job.
+pub(super) fn of_the_past(
+    alloc: &AllocStub,
+    time: Option<Instant>,
+    subject: &str,
+) -> Vec<ProbeEvidence> {
+    let (job, client) = (&alloc.job_id, &alloc.node_name);
+    let evidence = |about, name| ProbeEvidence {
+        about,
+        time,
+        doubt: format!("{subject} older than the last change of `{name}`"),
+        if_old: OnStaleEvidence::WaitUnlessThroughout,
+    };
+    vec![
+        evidence(EvidenceSubject::Job(job.clone()), job),
+        evidence(EvidenceSubject::Past(AgentName(client.clone())), client),
+    ]
 }
 
 /// For an answer about a job's allocations. They look as before a change until the scheduler has seen it.

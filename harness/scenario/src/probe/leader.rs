@@ -1,19 +1,22 @@
 //! Finds the leader by asking each server. With `?stale`, a server answers at once without asking another one,
 //! even if there is no leader.
 
+use std::fmt;
 use std::time::Duration;
 
+use async_trait::async_trait;
 use futures::future::join_all;
 use rehearse_nomad::client::ApiError;
 use rehearse_nomad::directory::{AgentDirectory, AgentWithApi};
 use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::spec::AgentName;
 
-use super::Condition;
+use super::evidence::{Grounds, first_hand};
+use super::{Condition, Probe};
 use crate::grammar::Keyword;
+use crate::step::StepContext;
 
-/// The syntax in scripts.
-pub const WORD: Keyword<Condition> = Keyword::plain(
+pub(super) const WORD: Keyword<Condition> = Keyword::plain(
     "leader",
     "all servers without an active fault agree on a leader, which is one of them. If they are not a \
             majority, it must also commit a write that changes nothing",
@@ -23,18 +26,33 @@ pub const WORD: Keyword<Condition> = Keyword::plain(
 /// How long one server may take to answer.
 const ANSWER_WITHIN: Duration = Duration::from_secs(1);
 
-/// Like [`look`], but returns a description of the leader.
-pub(super) async fn look_and_describe(agents: &AgentDirectory) -> PollOutcome<String> {
-    match look(agents).await {
-        PollOutcome::Done(name) => match prove_majority(agents, &name).await {
-            Ok(()) => PollOutcome::Done(format!("`{name}` is the leader")),
-            Err(error) => PollOutcome::NotYet(format!(
-                "`{name}` reports itself as leader, but cannot write: {error}"
-            )),
-        },
-        PollOutcome::NotYet(seen) => PollOutcome::NotYet(seen),
-        PollOutcome::Silent(seen) => PollOutcome::Silent(seen),
-        PollOutcome::Never(seen) => PollOutcome::Never(seen),
+/// All servers that should run report the same leader, which is one of them.
+pub(super) struct LeaderProbe;
+
+impl fmt::Display for LeaderProbe {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("one leader on all running servers")
+    }
+}
+
+#[async_trait]
+impl Probe for LeaderProbe {
+    async fn look(&self, _: &StepContext<'_>, agents: &AgentDirectory) -> PollOutcome<String> {
+        match look(agents).await {
+            PollOutcome::Done(name) => match prove_majority(agents, &name).await {
+                Ok(()) => PollOutcome::Done(format!("`{name}` is the leader")),
+                Err(error) => PollOutcome::NotYet(format!(
+                    "`{name}` reports itself as leader, but cannot write: {error}"
+                )),
+            },
+            PollOutcome::NotYet(seen) => PollOutcome::NotYet(seen),
+            PollOutcome::Silent(seen) => PollOutcome::Silent(seen),
+            PollOutcome::Never(seen) => PollOutcome::Never(seen),
+        }
+    }
+
+    async fn evidence(&self, _: &StepContext<'_>, _: &AgentDirectory) -> Grounds {
+        first_hand()
     }
 }
 

@@ -10,12 +10,12 @@ use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::target::Capability;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
 use super::evidence::{EvidenceSubject, Grounds, OnStaleEvidence, ProbeEvidence, instant_of};
-use super::{AnyProbe, Probe};
+use super::{Condition, Probe};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::pick::AgentSelector;
 use crate::step::{StepContext, fresh};
@@ -30,7 +30,7 @@ static TIME: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(&pattern).expect("it is valid")
 });
 
-pub(super) const WORD: Keyword<AnyProbe> = Keyword {
+pub(super) const WORD: Keyword<Condition> = Keyword {
     name: "log",
     about: "one of these agents of real Nomad has the text in the last 10,000 lines of its log. The scenario gets a new \
             cluster; on an existing one, older lines count, too. A line from before the agent's last change does \
@@ -41,14 +41,14 @@ pub(super) const WORD: Keyword<AnyProbe> = Keyword {
     ],
     takes: &[],
     build: |args| {
-        AnyProbe::Log(Log {
+        Condition::Log(Log {
             on: AgentSelector::of(args.word("on")),
             text: args.text("contains"),
         })
     },
 };
 
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Log {
     on: AgentSelector,
     text: String,

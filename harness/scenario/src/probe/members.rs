@@ -1,14 +1,17 @@
 //! Checks which servers are alive in gossip, from each server's point of view.
 
+use std::fmt;
 use std::time::Duration;
 
+use async_trait::async_trait;
 use futures::future::join_all;
 use rehearse_nomad::client::types::{Member, MemberStatus, Members};
 use rehearse_nomad::directory::{AgentDirectory, AgentWithApi};
 use rehearse_nomad::poll::PollOutcome;
+use serde::Serialize;
 
-use super::Condition;
 use super::evidence::{EvidenceSubject, Grounds, OnStaleEvidence, ProbeEvidence, first_hand};
+use super::{Condition, Probe, counted_or_all};
 use crate::fault::Fault;
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::lists::joined;
@@ -28,8 +31,7 @@ const END_GOSSIP: [Fault; 7] = [
 /// How long a server with a fault may take to answer.
 const ANSWER_WITHIN: Duration = Duration::from_secs(1);
 
-/// The syntax in scripts.
-pub const WORD: Keyword<Condition> = Keyword {
+pub(super) const WORD: Keyword<Condition> = Keyword {
     name: "members",
     about: "every server sees this many servers of its region alive in gossip; gossip notices a dead \
             server only after 30 to 40 s",
@@ -39,26 +41,72 @@ pub const WORD: Keyword<Condition> = Keyword {
         "how many; default: all servers without an active fault",
     )],
     takes: &[],
-    build: |args| Condition::Members {
-        alive: args.opt_size("alive"),
+    build: |args| {
+        Condition::Members(MembersProbe {
+            alive: args.opt_size("alive"),
+        })
     },
 };
 
-/// Checks that every server sees exactly `alive` members alive.
-pub async fn look(agents: &AgentDirectory, alive: usize) -> PollOutcome<String> {
-    let result = check_each_view(agents, |members| {
-        let alive_members = members
-            .own()
-            .filter(|member| member.status == MemberStatus::Alive);
-        if alive_members.count() == alive {
-            return Ok(format!("{} alive", counted(alive, "server")));
+/// Each server sees this many servers alive in gossip.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct MembersProbe {
+    /// How many; default: all servers without an active fault.
+    pub alive: Option<usize>,
+}
+
+impl fmt::Display for MembersProbe {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "{} alive in gossip",
+            counted_or_all(self.alive, "server")
+        )
+    }
+}
+
+#[async_trait]
+impl Probe for MembersProbe {
+    async fn look(&self, _: &StepContext<'_>, agents: &AgentDirectory) -> PollOutcome<String> {
+        let alive = self.alive.unwrap_or_else(|| agents.servers().count());
+        let result = check_each_view(agents, |members| {
+            let alive_members = members
+                .own()
+                .filter(|member| member.status == MemberStatus::Alive);
+            if alive_members.count() == alive {
+                return Ok(format!("{} alive", counted(alive, "server")));
+            }
+            let words = members
+                .own()
+                .map(|member| format!("{} {}", member.name, member.status));
+            Err(joined(words))
+        });
+        result.await
+    }
+
+    /// Returns the servers that count as alive only because the others have not noticed their fault yet.
+    async fn evidence(&self, context: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
+        let faulty = agents.left_out();
+        if faulty.servers().next().is_none() {
+            return first_hand();
         }
-        let words = members
-            .own()
-            .map(|member| format!("{} {}", member.name, member.status));
-        Err(joined(words))
-    });
-    result.await
+
+        let mut evidence = Vec::new();
+        for member in alive(agents).await? {
+            if let Some(server) = server_of(&faulty, &member)
+                && has_left_gossip(context, server).await
+            {
+                let name = &server.info.name;
+                evidence.push(ProbeEvidence {
+                    about: EvidenceSubject::Agent(name.clone()),
+                    time: None,
+                    doubt: format!("the servers have not noticed the fault of `{name}` yet"),
+                    if_old: OnStaleEvidence::Wait,
+                });
+            }
+        }
+        Ok(evidence)
+    }
 }
 
 /// Checks each server's view of the gossip members with `check`. `check` returns a description of the view,
@@ -88,30 +136,6 @@ pub(super) async fn check_each_view(
         Some(seen) => PollOutcome::Done(seen),
         None => PollOutcome::Never("there is no server to ask".to_owned()),
     }
-}
-
-/// Returns the servers that count as alive only because the others have not noticed their fault yet.
-pub(super) async fn evidence(context: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
-    let faulty = agents.left_out();
-    if faulty.servers().next().is_none() {
-        return first_hand();
-    }
-
-    let mut evidence = Vec::new();
-    for member in alive(agents).await? {
-        if let Some(server) = server_of(&faulty, &member)
-            && has_left_gossip(context, server).await
-        {
-            let name = &server.info.name;
-            evidence.push(ProbeEvidence {
-                about: EvidenceSubject::Agent(name.clone()),
-                time: None,
-                doubt: format!("the servers have not noticed the fault of `{name}` yet"),
-                if_old: OnStaleEvidence::Wait,
-            });
-        }
-    }
-    Ok(evidence)
 }
 
 async fn has_left_gossip(context: &StepContext<'_>, server: &AgentWithApi) -> bool {

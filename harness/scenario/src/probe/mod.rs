@@ -4,55 +4,56 @@
 //! `health.rs` decides whether an allocation works, for all probes and for tests. `settled/` has the scheduler's rules,
 //! its known bugs, and the reasons for which an allocation may wait. `evidence.rs` dates what a probe has seen.
 
-mod added;
-pub mod allocations;
+mod allocations;
 mod any_certificate;
-pub mod canaries;
+mod canaries;
 mod client_tasks;
-pub mod completed;
+mod completed;
 mod consul_leader;
 pub(crate) mod consul_services;
 pub mod deployment;
 pub mod drained;
 pub(crate) mod evidence;
+mod failed_allocations;
 pub mod health;
 pub mod http;
 pub mod leader;
 pub(crate) mod log;
 pub(crate) mod look;
-pub mod members;
-pub mod no_leader;
+mod members;
+mod no_leader;
 mod node;
-pub mod nodes;
+mod nodes;
 pub mod own_services;
 mod placement;
-pub mod same_allocations;
+mod registered;
+mod same_allocations;
 pub mod service;
 pub(crate) mod settled;
-mod tasks;
-pub mod version;
-pub mod versions;
-pub mod voters;
+mod table;
+mod task_event;
+mod task_output;
+mod version;
+mod versions;
+mod voters;
 
 use std::fmt;
 use std::time::Duration;
 
+use async_trait::async_trait;
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::PollOutcome;
-use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::Capability;
-use serde::{Deserialize, Serialize};
 
-use self::evidence::{Grounds, first_hand, of_answering, of_running, of_scheduler};
-use crate::grammar::{Keyword, KeywordArguments};
-use crate::job::{ExpectedAllocations, OwnService, ServiceEndpoint};
+use self::evidence::Grounds;
+use crate::grammar::{Keyword, Topic};
+use crate::pick::AgentSelector;
 use crate::plural::counted;
 use crate::step::{StepContext, fresh};
 
-pub(crate) use self::added::{ADDED_PROBES, AnyProbe, Probe};
 pub(crate) use self::allocations::evaluation_details;
 pub use self::settled::wait_until_whole;
-pub use self::tasks::output_in;
+pub use self::task_output::output_in;
 pub use crate::job::http_check::HttpCheck;
 
 /// How long a step without a limit waits. Nomad retries an evaluation that went to a lost server after 60 s.
@@ -62,407 +63,118 @@ const PATIENCE_WITH_CLIENTS: Duration = Duration::from_secs(120);
 /// The leader checks all members every 60 s, before autopilot does its work. Consul's agents take up to 2 minutes to
 /// compare their services with the catalog.
 const PATIENCE_WITH_GOSSIP: Duration = Duration::from_secs(180);
-/// Each allocation is a process that this machine has to start.
-const PATIENCE_PER_ALLOCATION: Duration = Duration::from_secs(2);
 
-/// Generates the list of probes from a table with their data, their syntax in scripts, their implementation,
-/// what their answer rests on, and their description in reports. If the condition is about a job, `job` is the field with its ID.
-macro_rules! probes {
-    (($scene:ident, $agents:ident, $f:ident) $(
-        $(#[$doc:meta])* $name:ident $({ $($(#[$of:meta])* $field:ident: $kind:ty,)+ })?
-        $(by $module:ident)? $(as $word:path)?, $(job: $job:ident,)? looks: $look:expr, rests_on: $grounds:expr, says: $says:expr;
-    )+) => {
-        /// The syntax of the probes that are a [`Condition`].
-        pub const PROBES: &[Keyword<Condition>] = &[$($($module::WORD,)? $($word,)?)+];
-
-        /// A condition that can be true or false.
-        #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-        #[serde(rename_all = "kebab-case")]
-        pub enum Condition {
-            $($(#[$doc])* $name $({ $($(#[$of])* $field: $kind,)+ })?,)+
-        }
-
-        impl Condition {
-            /// Checks the condition once. `agents` are those that are expected to work.
-            pub async fn look(&self, $agents: &AgentDirectory) -> PollOutcome<String> {
-                match self {
-                    $(Self::$name $({ $($field,)+ })? => $look,)+
-                }
-            }
-
-            #[allow(unused_variables, reason = "the evidence depends on only some fields")]
-            async fn grounds(&self, $scene: &StepContext<'_>, $agents: &AgentDirectory) -> Grounds {
-                match self {
-                    $(Self::$name $({ $($field,)+ })? => $grounds,)+
-                }
-            }
-
-            /// Returns the job that the condition is about, if any.
-            pub fn job(&self) -> Option<&str> {
-                match self {
-                    $($(Self::$name { $job, .. } => Some($job),)?)+
-                    _ => None,
-                }
-            }
-
-            pub(crate) fn job_mut(&mut self) -> Option<&mut String> {
-                match self {
-                    $($(Self::$name { $job, .. } => Some($job),)?)+
-                    _ => None,
-                }
-            }
-        }
-
-        impl fmt::Display for Condition {
-            #[allow(unused_variables, reason = "descriptions leave out some fields")]
-            fn fmt(&self, $f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                match self {
-                    $(Self::$name $({ $($field,)+ })? => $says,)+
-                }
-            }
-        }
-    };
+table::probes! {
+    Log(log::Log) as log::WORD in Checks,
+    Allocations(allocations::AllocationsProbe) as allocations::WORD in Jobs,
+    SameAllocations(same_allocations::SameAllocationsProbe) as same_allocations::WORD in Jobs,
+    FailedAllocations(failed_allocations::FailedAllocationsProbe) as failed_allocations::WORD in Jobs,
+    Completed(completed::CompletedProbe) as completed::WORD in Jobs,
+    Placement(placement::Placement) as placement::WORD in Jobs,
+    Settled(settled::SettledProbe) as settled::WORD in Jobs,
+    Deployment(deployment::DeploymentProbe) as deployment::WORD in Deployments,
+    Canaries(canaries::CanariesProbe) as canaries::WORD in Deployments,
+    Version(version::VersionProbe) as version::WORD in Deployments,
+    Service(service::ServiceProbe) as service::WORD in Tasks,
+    Registered(registered::RegisteredProbe) as registered::WORD in Tasks,
+    TaskEvent(task_event::TaskEventProbe) as task_event::WORD in Tasks,
+    TaskOutput(task_output::TaskOutputProbe) as task_output::WORD in Tasks,
+    ClientTasks(client_tasks::ClientTasks) as client_tasks::WORD in Tasks,
+    Nodes(nodes::NodesProbe) as nodes::WORD in Clients,
+    Node(node::NodeStatusProbe) as node::WORD in Clients,
+    Drained(drained::DrainedProbe) as drained::WORD in Clients,
+    Leader = leader::LeaderProbe as leader::WORD in Servers,
+    NoLeader = no_leader::NoLeaderProbe as no_leader::WORD in Servers,
+    Voters(voters::VotersProbe) as voters::WORD in Servers,
+    Members(members::MembersProbe) as members::WORD in Servers,
+    Versions(versions::VersionsProbe) as versions::WORD in Upgrades,
+    ConsulLeader = consul_leader::ConsulLeaderProbe as consul_leader::WORD in Companions,
+    ConsulServices(consul_services::ConsulServicesProbe) as consul_services::WORD in Companions,
+    // These replace the checks of the sample job, and cannot be written in scripts.
+    OwnJob(own_services::OwnJobProbe),
+    Answers(own_services::AnswersProbe),
 }
 
-// This table is released. New probes go into `added.rs`.
-probes! {
-    (context, agents, f)
+/// What `expect` checks. `Display` completes the sentence "expect ...".
+#[async_trait]
+pub(crate) trait Probe: fmt::Display + Sync {
+    /// Checks it once. `agents` are those that are expected to work.
+    async fn look(&self, context: &StepContext<'_>, agents: &AgentDirectory)
+    -> PollOutcome<String>;
 
-    /// All servers that should run report the same leader, which is one of them.
-    Leader by leader,
-    looks: leader::look_and_describe(agents).await,
-    rests_on: first_hand(),
-    says: f.write_str("one leader on all running servers");
+    /// Returns what the answer rests on, after `look` has found it true. It counts only if that is new enough.
+    async fn evidence(&self, context: &StepContext<'_>, agents: &AgentDirectory) -> Grounds;
 
-    /// No server that should run knows a leader.
-    NoLeader by no_leader,
-    looks: no_leader::look(agents).await,
-    rests_on: first_hand(),
-    says: f.write_str("no leader on any running server");
+    /// Returns the job that it is about, if a job of the user can take the place of the sample job in it.
+    fn job(&self) -> Option<&str> {
+        None
+    }
 
-    /// Each server sees this many servers alive in gossip.
-    Members {
-        /// How many; default: all servers without an active fault.
-        alive: Option<usize>,
-    } by members,
-    looks: members::look(agents, or_all_agents(*alive, agents, Role::Server)).await,
-    rests_on: members::evidence(context, agents).await,
-    says: write!(f, "{} alive in gossip", counted_or_all(*alive, "server"));
+    /// Returns its argument that names a job, which the step replaces by the bare ID.
+    fn job_mut(&mut self) -> Option<&mut String> {
+        None
+    }
 
-    /// Each server sees this many different versions among the servers that are alive.
-    Versions {
-        /// How many.
-        different: usize,
-    } by versions,
-    looks: versions::look(agents, *different).await,
-    rests_on: versions::evidence(context, agents).await,
-    says: match different {
-        1 => f.write_str("one version among the servers"),
-        _ => write!(f, "{different} versions among the servers"),
-    };
+    /// Returns all jobs that it refers to.
+    fn jobs(&self) -> Vec<&str> {
+        Vec::from_iter(self.job())
+    }
 
-    /// This many servers vote in Raft, and autopilot considers each of them healthy.
-    Voters {
-        /// How many; default: all servers without an active fault.
-        healthy: Option<usize>,
-    } by voters,
-    looks: voters::look(agents, or_all_agents(*healthy, agents, Role::Server)).await,
-    rests_on: voters::evidence(context, agents).await,
-    says: write!(f, "{}", counted_or_all(*healthy, "healthy voter"));
+    /// Returns its choice of agents, which the step replaces by their names.
+    fn agents_mut(&mut self) -> Option<&mut AgentSelector> {
+        None
+    }
 
-    /// This many nodes are ready and eligible.
-    Nodes {
-        /// How many; default: all clients without an active fault.
-        ready: Option<usize>,
-    } by nodes,
-    looks: match ready {
-        Some(ready) => nodes::look(agents, *ready).await,
-        None => nodes::look_at_all(agents).await,
-    },
-    rests_on: nodes::evidence(context, agents).await,
-    says: write!(f, "{} ready and eligible", counted_or_all(*ready, "node"));
+    /// Returns what the cluster must have.
+    fn needs(&self) -> Vec<Capability> {
+        Vec::new()
+    }
 
-    /// This many nodes are completely drained.
-    Drained {
-        /// How many.
-        nodes: usize,
-    } by drained,
-    looks: drained::look(agents, *nodes).await,
-    rests_on: first_hand(),
-    says: write!(f, "{} drained", counted(*nodes, "node"));
+    /// Returns whether it needs a server of Nomad. If not, it can be checked while all of them are down.
+    fn asks_servers(&self) -> bool {
+        true
+    }
 
-    /// This many allocations of a job run.
-    Allocations {
-        /// The job.
-        job: String,
-        /// How many.
-        running: usize,
-        /// The number of different nodes that they run on.
-        nodes: Option<usize>,
-        /// The highest number of allocations on one node.
-        per_node: Option<usize>,
-    } by allocations,
-    job: job,
-    looks: allocations::look(agents, job, *running, *nodes, *per_node).await,
-    rests_on: allocations::evidence(context, agents, job, *running).await,
-    says: allocations::write_description(f, job, *running, *nodes, *per_node);
+    /// Returns how long a step without a limit waits for it on a calm machine.
+    fn patience(&self) -> Duration {
+        PATIENCE
+    }
 
-    /// The first allocations of a job's newest version still run.
-    SameAllocations {
-        /// The job.
-        job: String,
-        /// How many.
-        running: usize,
-        /// Whether their tasks may have been restarted.
-        restarts: bool,
-    } by same_allocations,
-    job: job,
-    looks: same_allocations::look(agents, job, *running, *restarts).await,
-    rests_on: same_allocations::evidence(context, agents, job).await,
-    says: write!(f, "the same {} of `{job}` running", counted(*running, "allocation"));
-
-    /// This many allocations of a job and the jobs that it created are complete, and there are no others.
-    Completed {
-        /// The job, which may be a periodic or parameterized one.
-        job: String,
-        /// How many.
-        allocations: usize,
-    } by completed,
-    job: job,
-    looks: completed::look(agents, job, *allocations).await,
-    rests_on: of_scheduler(agents, job).await,
-    says: write!(f, "{} of `{job}` complete", counted(*allocations, "allocation"));
-
-    /// The latest deployment of a job's current version has ended.
-    Deployment {
-        /// The job.
-        job: String,
-        /// The status with which it ended: `successful` or `failed`.
-        status: String,
-    } by deployment,
-    job: job,
-    looks: deployment::look(agents, job, status).await,
-    rests_on: first_hand(),
-    says: write!(f, "the deployment of `{job}` {status}");
-
-    /// This many canaries of a job's latest deployment are healthy and wait for a promotion.
-    Canaries {
-        /// The job.
-        job: String,
-        /// How many.
-        healthy: usize,
-    } by canaries,
-    job: job,
-    looks: canaries::look(agents, job, *healthy).await,
-    rests_on: of_running(context, agents, job).await,
-    says: write!(f, "{} of `{job}` waiting", canaries::healthy_in_words(*healthy));
-
-    /// The job has this version.
-    Version {
-        /// The job.
-        job: String,
-        /// The version number, starting at 0.
-        number: u64,
-    } by version,
-    job: job,
-    looks: version::look(agents, job, *number).await,
-    rests_on: first_hand(),
-    says: write!(f, "`{job}` at version {number}");
-
-    /// This many instances of a job are healthy, and each answers HTTP requests.
-    Service {
-        /// The job.
-        job: String,
-        /// The label of the port.
-        port: String,
-        /// How many.
-        instances: usize,
-        /// The version that each must report in its answer.
-        version: Option<String>,
-    } by service,
-    job: job,
-    looks: service::look(agents, job, port, *instances, version.as_deref()).await,
-    rests_on: of_answering(context, agents, job).await,
-    says: match version {
-        Some(version) => write!(f, "{} of `{job}` answering as version `{version}`", counted(*instances, "instance")),
-        None => write!(f, "{} of `{job}` answering", counted(*instances, "instance")),
-    };
-
-    /// A task of a job has had an event with a text.
-    TaskEvent {
-        /// The job.
-        job: String,
-        /// The text.
-        contains: String,
-    } as tasks::EVENT,
-    job: job,
-    looks: look::or_error(tasks::event(agents, job, contains).await),
-    rests_on: tasks::evidence_of_event(agents, job, contains).await,
-    says: write!(f, "an event of `{job}` with `{contains}`");
-
-    /// This many allocations of a job have failed.
-    FailedAllocations {
-        /// The job.
-        job: String,
-        /// How many.
-        count: usize,
-    } as tasks::FAILED,
-    job: job,
-    looks: look::or_error(tasks::failed(agents, job, *count).await),
-    rests_on: of_scheduler(agents, job).await,
-    says: write!(f, "{} of `{job}`", counted(*count, "failed allocation"));
-
-    /// A task of a job has written a text.
-    TaskOutput {
-        /// The job.
-        job: String,
-        /// The text.
-        contains: String,
-    } as tasks::OUTPUT,
-    job: job,
-    looks: look::or_error(tasks::output(agents, job, contains).await),
-    rests_on: tasks::evidence_of_output(context, agents, job, contains).await,
-    says: write!(f, "`{contains}` in the output of `{job}`");
-
-    /// Nomad lists this many instances of a service.
-    Registered {
-        /// Its name.
-        service: String,
-        /// How many.
-        instances: usize,
-    } as tasks::REGISTERED,
-    looks: look::or_error(tasks::registered(agents, service, *instances).await),
-    rests_on: tasks::evidence_of_registered(context, agents, service).await,
-    says: write!(f, "{} of `{service}`", counted(*instances, "registered instance"));
-
-    /// All Consul servers that should run report the same leader, which has a quorum.
-    ConsulLeader by consul_leader,
-    looks: consul_leader::look(agents).await,
-    rests_on: first_hand(),
-    says: f.write_str("one leader on all running Consul servers");
-
-    /// Consul lists exactly the running instances of a job as healthy.
-    ConsulServices {
-        /// The job.
-        job: String,
-    } by consul_services,
-    job: job,
-    looks: consul_services::look(agents, job).await,
-    rests_on: of_running(context, agents, job).await,
-    says: write!(f, "exactly the running instances of `{job}` healthy in Consul");
-
-    /// All instances of a job of the user run, and their services answer. It cannot be written in scripts.
-    OwnServices {
-        /// The job.
-        job: String,
-        /// How many instances run.
-        instances: usize,
-        /// Its services.
-        services: Vec<OwnService>,
-    },
-    job: job,
-    looks: own_services::look(agents, job, *instances, services).await,
-    rests_on: of_scheduler(agents, job).await,
-    says: write!(f, "{} of `{job}` answering", counted(*instances, "instance"));
-
-    /// A job of the user runs as its file says. It replaces the checks of the sample job, and cannot be written in
-    /// scripts.
-    OwnJob {
-        /// The job.
-        job: String,
-        /// What must run.
-        expected: ExpectedAllocations,
-    },
-    job: job,
-    looks: own_services::look_at_job(agents, job, expected).await,
-    rests_on: of_scheduler(agents, job).await,
-    says: if expected.endpoints.is_empty() {
-        write!(f, "your job `{job}` running")
-    } else {
-        write!(f, "your job `{job}` answering")
-    };
-
-    /// All instances of a service of the user answer a request. It cannot be written in scripts.
-    Answers {
-        /// The service.
-        endpoint: Box<ServiceEndpoint>,
-        /// The request.
-        request: HttpCheck,
-    },
-    looks: own_services::look_at_answers(agents, endpoint, request).await,
-    rests_on: first_hand(),
-    says: write!(f, "`{}` answering `{request}`", endpoint.service.name);
+    /// Returns the shortest pause between two checks, if they are expensive.
+    fn interval_min(&self) -> Duration {
+        Duration::ZERO
+    }
 }
 
-#[async_trait::async_trait]
-impl Probe for Condition {
-    async fn look(
+impl Condition {
+    /// Checks it once. Allocations whose tasks have ended with their client do not count as running.
+    pub(crate) async fn look(
         &self,
         context: &StepContext<'_>,
         agents: &AgentDirectory,
     ) -> PollOutcome<String> {
-        fresh::look(context, self, agents).await
-    }
-
-    async fn evidence(&self, context: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
-        self.grounds(context, agents).await
-    }
-
-    fn jobs(&self) -> Vec<&str> {
-        match self {
-            // The services of the built-in jobs are named after them.
-            Self::Registered { service, .. } => vec![service],
-            Self::Answers { endpoint, .. } => vec![&endpoint.service.job],
-            _ => Vec::from_iter(self.job()),
+        if self.job().is_none() {
+            return self.probe().look(context, agents).await;
         }
+        let agents = fresh::with_ended_tasks(context, agents).await;
+        self.probe().look(context, &agents).await
     }
 
-    fn needs(&self) -> Vec<Capability> {
-        match self {
-            Self::ConsulLeader | Self::ConsulServices { .. } => vec![Capability::Consul],
-            _ => Vec::new(),
-        }
+    /// See [`Probe::asks_servers`].
+    pub(crate) fn asks_servers(&self) -> bool {
+        self.probe().asks_servers()
     }
 
-    fn asks_servers(&self) -> bool {
-        *self != Self::ConsulLeader
-    }
-
-    fn patience(&self) -> Duration {
-        match self {
-            Self::Nodes { .. } => PATIENCE_WITH_CLIENTS,
-            Self::Voters { .. } | Self::ConsulServices { .. } => PATIENCE_WITH_GOSSIP,
-            Self::Completed { allocations, .. } => {
-                PATIENCE + PATIENCE_PER_ALLOCATION * u32::try_from(*allocations).unwrap_or(u32::MAX)
-            }
-            _ => PATIENCE,
-        }
-    }
-
-    fn released(&self) -> Option<&Condition> {
-        Some(self)
+    /// See [`Probe::job`].
+    pub(crate) fn job(&self) -> Option<&str> {
+        self.probe().job()
     }
 }
 
-/// Returns the name, the description and the arguments of each probe.
-pub fn probe_words() -> impl Iterator<Item = Keyword<()>> + Clone {
-    let added = ADDED_PROBES.iter().map(Keyword::syntax);
-    PROBES.iter().map(Keyword::syntax).chain(added)
-}
-
-/// Creates the probe with this name from checked arguments.
-pub(crate) fn build_probe(name: &str, args: &KeywordArguments) -> Option<AnyProbe> {
-    if let Some(word) = PROBES.iter().find(|word| word.name == name) {
-        return Some(AnyProbe::Released((word.build)(args)));
+impl fmt::Display for Condition {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.probe().fmt(f)
     }
-    let word = ADDED_PROBES.iter().find(|word| word.name == name)?;
-    Some((word.build)(args))
-}
-
-/// Returns the wanted number; default: the number of agents with this role. `agents` contains only those
-/// without an active fault.
-fn or_all_agents(wanted: Option<usize>, agents: &AgentDirectory, role: Role) -> usize {
-    wanted.unwrap_or_else(|| agents.of_role(role).count())
 }
 
 /// Returns e.g. `2 nodes`, or `all nodes` if there is no number.

@@ -7,17 +7,17 @@ use rehearse_nomad::client::types::{Eligibility, NodeStatus};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::target::Capability;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use super::evidence::{Grounds, first_hand, of_heartbeats};
 use super::look::{answer, done_if};
 use super::nodes::is_node_of;
-use super::{AnyProbe, Probe};
+use super::{Condition, Probe};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::pick::AgentSelector;
 use crate::step::StepContext;
 
-pub(super) const WORD: Keyword<AnyProbe> = Keyword {
+pub(super) const WORD: Keyword<Condition> = Keyword {
     name: "node",
     about: "the servers of real Nomad list the node of each of these clients like this. To count as ready, a client \
             must send a new heartbeat, as for `nodes`",
@@ -36,7 +36,7 @@ pub(super) const WORD: Keyword<AnyProbe> = Keyword {
     ],
     takes: &[],
     build: |args| {
-        AnyProbe::Node(NodeStatusProbe {
+        Condition::Node(NodeStatusProbe {
             on: AgentSelector::of(args.word("on")),
             status: args
                 .opt_text("status")
@@ -47,7 +47,7 @@ pub(super) const WORD: Keyword<AnyProbe> = Keyword {
 };
 
 /// The probe that checks the status and the eligibility of the selected nodes.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct NodeStatusProbe {
     on: AgentSelector,
     status: NodeStatus,

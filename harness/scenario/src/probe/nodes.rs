@@ -1,19 +1,23 @@
 //! Checks how many nodes can get new allocations.
 
+use std::fmt;
+use std::time::Duration;
+
+use async_trait::async_trait;
 use rehearse_nomad::client::types::{Eligibility, NodeStatus, NodeStub};
 use rehearse_nomad::directory::{AgentDirectory, AgentWithApi};
 use rehearse_nomad::poll::PollOutcome;
+use serde::Serialize;
 
-use super::Condition;
 use super::evidence::{Grounds, of_heartbeats};
+use super::{Condition, Probe, counted_or_all};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::lists::joined_if_any;
 use crate::plural::counted;
 use crate::probe::look::answer;
 use crate::step::StepContext;
 
-/// The syntax in scripts.
-pub const WORD: Keyword<Condition> = Keyword {
+pub(super) const WORD: Keyword<Condition> = Keyword {
     name: "nodes",
     about: "exactly this many nodes are ready and eligible for work. After a fault, a restart or a restore, each of their \
             clients must also send a heartbeat. It may come up to 50 s later than `within` or \
@@ -24,29 +28,64 @@ pub const WORD: Keyword<Condition> = Keyword {
         "how many; default: all clients without an active fault",
     )],
     takes: &[],
-    build: |args| Condition::Nodes {
-        ready: args.opt_size("ready"),
+    build: |args| {
+        Condition::Nodes(NodesProbe {
+            ready: args.opt_size("ready"),
+        })
     },
 };
 
-/// Checks that exactly `ready` nodes are ready and eligible, as the servers report it.
-pub async fn look(agents: &AgentDirectory, ready: usize) -> PollOutcome<String> {
-    check(agents, |nodes| {
-        nodes.iter().filter(|node| is_ready(node)).count() == ready
-    })
-    .await
+/// This many nodes are ready and eligible.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct NodesProbe {
+    /// How many; default: all clients without an active fault.
+    pub ready: Option<usize>,
 }
 
-/// Checks that the nodes of exactly these clients are ready and eligible. Their number alone could be right because one
-/// of them is down, while the servers have not noticed yet that another client is.
-pub(super) async fn look_at_all(agents: &AgentDirectory) -> PollOutcome<String> {
-    check(agents, |nodes| {
-        nodes.iter().filter(|node| is_ready(node)).count() == agents.clients().count()
-            && agents
-                .clients()
-                .all(|client| is_ready_or_unknown(nodes, client))
-    })
-    .await
+impl fmt::Display for NodesProbe {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "{} ready and eligible",
+            counted_or_all(self.ready, "node")
+        )
+    }
+}
+
+#[async_trait]
+impl Probe for NodesProbe {
+    async fn look(&self, _: &StepContext<'_>, agents: &AgentDirectory) -> PollOutcome<String> {
+        check(agents, |nodes| {
+            let ready = nodes.iter().filter(|node| is_ready(node)).count();
+            match self.ready {
+                Some(wanted) => ready == wanted,
+                // Checks that the nodes of exactly these clients are ready and eligible. Their number alone could be right because one
+                // of them is down, while the servers have not noticed yet that another client is.
+                None => {
+                    ready == agents.clients().count()
+                        && agents
+                            .clients()
+                            .all(|client| is_ready_or_unknown(nodes, client))
+                }
+            }
+        })
+        .await
+    }
+
+    /// Returns the heartbeats of the clients whose nodes the servers list as ready and eligible.
+    async fn evidence(&self, context: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
+        let nodes = agents.ask(|api| async move { api.nodes().await }).await;
+        let mut nodes = nodes.map_err(|error| error.to_string())?;
+        nodes.retain(is_ready);
+        let counts = |client: &&AgentWithApi| nodes.iter().any(|node| is_node_of(node, client));
+        let faulty = agents.left_out();
+        let clients = agents.clients().chain(faulty.clients()).filter(counts);
+        Ok(of_heartbeats(context, clients.collect()).await)
+    }
+
+    fn patience(&self) -> Duration {
+        super::PATIENCE_WITH_CLIENTS
+    }
 }
 
 /// Returns whether a client has a ready node, or no node at all.
@@ -56,17 +95,6 @@ fn is_ready_or_unknown(nodes: &[NodeStub], client: &AgentWithApi) -> bool {
         .filter(|node| is_node_of(node, client))
         .peekable();
     own.peek().is_none() || own.any(is_ready)
-}
-
-/// Returns the heartbeats of the clients whose nodes the servers list as ready and eligible.
-pub(super) async fn evidence(context: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
-    let nodes = agents.ask(|api| async move { api.nodes().await }).await;
-    let mut nodes = nodes.map_err(|error| error.to_string())?;
-    nodes.retain(is_ready);
-    let counts = |client: &&AgentWithApi| nodes.iter().any(|node| is_node_of(node, client));
-    let faulty = agents.left_out();
-    let clients = agents.clients().chain(faulty.clients()).filter(counts);
-    Ok(of_heartbeats(context, clients.collect()).await)
 }
 
 fn is_ready(node: &NodeStub) -> bool {

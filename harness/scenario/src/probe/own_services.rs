@@ -1,47 +1,112 @@
 //! Checks whether a user's job runs, and whether its services answer.
 
+use std::fmt;
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
+use async_trait::async_trait;
 use futures::future::join_all;
 use rehearse_nomad::client::ApiError;
 use rehearse_nomad::client::types::{AllocStub, ClientStatus, EvalStatus, Evaluation, JobStatus};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::spec::AgentName;
+use serde::Serialize;
 
+use super::Probe;
 use super::allocations::in_words;
+use super::evidence::{Grounds, first_hand, of_scheduler};
 use super::health::AllocationHealth;
 use super::http::{HttpProbeFailure, TaskPort};
 use super::service::{VersionedAllocation, place};
 use crate::job::http_check::{HttpCheck, PortCheck};
-use crate::job::{ExpectedAllocations, JobKind, OwnService, ServiceEndpoint};
+use crate::job::{ExpectedAllocations, JobKind, ServiceEndpoint};
 use crate::probe::look::{answer, done_if};
+use crate::step::StepContext;
 
 /// How long a program of the user may take to answer.
 pub(crate) const ANSWER_WITHIN: Duration = Duration::from_secs(10);
 
-/// Checks that exactly `instances` instances run, and that all services of each answer.
-pub async fn look(
-    agents: &AgentDirectory,
-    job: &str,
-    instances: usize,
-    services: &[OwnService],
-) -> PollOutcome<String> {
-    let all = answer!(agents.job_allocations(job).await);
-    let running: Vec<&AllocStub> = all.iter().filter(|alloc| alloc.is_running()).collect();
-    if running.len() != instances {
-        return PollOutcome::NotYet(format!(
-            "{} of {instances} instances are running",
-            running.len()
-        ));
+/// A job of the user runs as its file says. It replaces the checks of the sample job, and cannot be written in
+/// scripts.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct OwnJobProbe {
+    pub job: String,
+    /// What must run.
+    pub expected: ExpectedAllocations,
+}
+
+impl fmt::Display for OwnJobProbe {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.expected.endpoints.is_empty() {
+            write!(f, "your job `{}` running", self.job)
+        } else {
+            write!(f, "your job `{}` answering", self.job)
+        }
     }
-    let endpoints: Vec<_> = services.iter().map(ServiceEndpoint::of_service).collect();
-    pass_checks(agents, &running, &endpoints).await
+}
+
+#[async_trait]
+impl Probe for OwnJobProbe {
+    async fn look(&self, _: &StepContext<'_>, agents: &AgentDirectory) -> PollOutcome<String> {
+        look_at_job(agents, &self.job, &self.expected).await
+    }
+
+    async fn evidence(&self, _: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
+        of_scheduler(agents, &self.job).await
+    }
+
+    fn job(&self) -> Option<&str> {
+        Some(&self.job)
+    }
+
+    fn job_mut(&mut self) -> Option<&mut String> {
+        Some(&mut self.job)
+    }
+}
+
+/// All instances of a service of the user answer a request. It cannot be written in scripts.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct AnswersProbe {
+    /// The service.
+    pub endpoint: Box<ServiceEndpoint>,
+    /// The request.
+    pub request: HttpCheck,
+}
+
+impl fmt::Display for AnswersProbe {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "`{}` answering `{}`",
+            self.endpoint.service.name, self.request
+        )
+    }
+}
+
+#[async_trait]
+impl Probe for AnswersProbe {
+    async fn look(&self, _: &StepContext<'_>, agents: &AgentDirectory) -> PollOutcome<String> {
+        let answers = answer!(ask_all(agents, &self.endpoint, &self.request).await);
+        let mut refused = answers.iter();
+        match refused.find_map(|(alloc, refusal)| Some((alloc, refusal.as_ref()?))) {
+            Some((alloc, refusal)) => PollOutcome::NotYet(format!("`{}`: {refusal}", alloc.name)),
+            None if answers.is_empty() => PollOutcome::NotYet("no instance is running".to_owned()),
+            None => PollOutcome::Done(instances_that("answer", answers.len())),
+        }
+    }
+
+    async fn evidence(&self, _: &StepContext<'_>, _: &AgentDirectory) -> Grounds {
+        first_hand()
+    }
+
+    fn jobs(&self) -> Vec<&str> {
+        vec![&self.endpoint.service.job]
+    }
 }
 
 /// Checks that a job runs as its file says, as far as the clients without a fault allow it.
-pub(super) async fn look_at_job(
+async fn look_at_job(
     agents: &AgentDirectory,
     job: &str,
     expected: &ExpectedAllocations,
@@ -242,21 +307,6 @@ async fn check(
     }
     let answer = ask(agents, at, &endpoint.check).await;
     Some(format!("`{name}`, port `{port}`: {}", answer.err()?))
-}
-
-/// Checks that every instance of a service answers a request.
-pub(super) async fn look_at_answers(
-    agents: &AgentDirectory,
-    endpoint: &ServiceEndpoint,
-    request: &HttpCheck,
-) -> PollOutcome<String> {
-    let answers = answer!(ask_all(agents, endpoint, request).await);
-    let mut refused = answers.iter();
-    match refused.find_map(|(alloc, refusal)| Some((alloc, refusal.as_ref()?))) {
-        Some((alloc, refusal)) => PollOutcome::NotYet(format!("`{}`: {refusal}", alloc.name)),
-        None if answers.is_empty() => PollOutcome::NotYet("no instance is running".to_owned()),
-        None => PollOutcome::Done(instances_that("answer", answers.len())),
-    }
 }
 
 /// Sends a request to each running instance of a service.

@@ -7,18 +7,18 @@ use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::Capability;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use super::evidence::{Grounds, of_running};
 use super::look::{answer, done_if};
 use super::nodes::is_node_of;
-use super::{AnyProbe, Probe};
+use super::{Condition, Probe};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::lists::quoted;
 use crate::pick::AgentSelector;
 use crate::step::{StepContext, fresh};
 
-pub(super) const WORD: Keyword<AnyProbe> = Keyword {
+pub(super) const WORD: Keyword<Condition> = Keyword {
     name: "placement",
     about: "on real Nomad, each of these clients runs an allocation of the job",
     args: &[
@@ -32,7 +32,7 @@ pub(super) const WORD: Keyword<AnyProbe> = Keyword {
     ],
     takes: &[],
     build: |args| {
-        AnyProbe::Placement(Placement {
+        Condition::Placement(Placement {
             on: AgentSelector::of(args.word("on")),
             job: args.text("job"),
             only: args.is_on("only"),
@@ -40,7 +40,7 @@ pub(super) const WORD: Keyword<AnyProbe> = Keyword {
     },
 };
 
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Placement {
     on: AgentSelector,
     job: String,

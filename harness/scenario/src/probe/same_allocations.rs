@@ -2,20 +2,22 @@
 //! request is enough: allocations that were stopped, replaced or restarted are still listed.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 
+use async_trait::async_trait;
 use rehearse_nomad::client::types::AllocStub;
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::PollOutcome;
+use serde::Serialize;
 
-use super::Condition;
 use super::evidence::{EvidenceSubject, Grounds, OnStaleEvidence, ProbeEvidence, of_running};
+use super::{Condition, Probe};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::plural::counted;
 use crate::probe::look::answer;
 use crate::step::StepContext;
 
-/// The syntax in scripts.
-pub const WORD: Keyword<Condition> = Keyword {
+pub(super) const WORD: Keyword<Condition> = Keyword {
     name: "same_allocations",
     about: "the first allocations of a job's newest version still run: none was stopped, replaced or \
             restarted. If the last change was a `submit` that has replaced allocations, only `throughout` can \
@@ -31,50 +33,81 @@ pub const WORD: Keyword<Condition> = Keyword {
         ),
     ],
     takes: &[],
-    build: |args| Condition::SameAllocations {
-        job: args.text("job"),
-        running: args.opt_size("running").unwrap_or_default(),
-        restarts: args.is_on("restarts"),
+    build: |args| {
+        Condition::SameAllocations(SameAllocationsProbe {
+            job: args.text("job"),
+            running: args.opt_size("running").unwrap_or_default(),
+            restarts: args.is_on("restarts"),
+        })
     },
 };
 
-/// Checks that exactly `running` allocations run, and that each is the first with its name.
-pub async fn look(
-    agents: &AgentDirectory,
-    job: &str,
-    running: usize,
-    restarts: bool,
-) -> PollOutcome<String> {
-    let registered = answer!(agents.ask(|api| async move { api.job(job).await }).await);
-    let allocations = answer!(agents.job_allocations(job).await);
-    evaluate(&allocations, registered.version, running, restarts)
+/// The first allocations of a job's newest version still run.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct SameAllocationsProbe {
+    pub job: String,
+    /// How many.
+    pub running: usize,
+    /// Whether their tasks may have been restarted.
+    pub restarts: bool,
 }
 
-/// If the last change was a new version of the job, the allocations of that version do not show that it has kept the
-/// earlier ones. Scripts also use this word with `throughout` to watch a version that was meant to replace them.
-pub(super) async fn evidence(
-    context: &StepContext<'_>,
-    agents: &AgentDirectory,
-    job: &str,
-) -> Grounds {
-    let mut evidence = of_running(context, agents, job).await?;
-    let Some(update) = context.update_as_last_change(job) else {
-        return Ok(evidence);
-    };
-    let all = agents.job_allocations(job).await;
-    if let Some(name) = replaced_since(&all.map_err(|error| error.to_string())?, update.index) {
-        evidence.push(ProbeEvidence {
-            about: EvidenceSubject::Job(job.to_owned()),
-            time: None,
-            doubt: format!("the last `submit` has replaced `{name}`"),
-            if_old: if update.asks_for_new_tasks {
-                OnStaleEvidence::WaitUnlessThroughout
-            } else {
-                OnStaleEvidence::Fail
-            },
-        });
+impl fmt::Display for SameAllocationsProbe {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let job = &self.job;
+        write!(
+            f,
+            "the same {} of `{job}` running",
+            counted(self.running, "allocation")
+        )
     }
-    Ok(evidence)
+}
+
+#[async_trait]
+impl Probe for SameAllocationsProbe {
+    async fn look(&self, _: &StepContext<'_>, agents: &AgentDirectory) -> PollOutcome<String> {
+        let job = self.job.as_str();
+        let registered = answer!(agents.ask(|api| async move { api.job(job).await }).await);
+        let allocations = answer!(agents.job_allocations(job).await);
+        evaluate(
+            &allocations,
+            registered.version,
+            self.running,
+            self.restarts,
+        )
+    }
+
+    /// If the last change was a new version of the job, the allocations of that version do not show that it has kept the
+    /// earlier ones. Scripts also use this word with `throughout` to watch a version that was meant to replace them.
+    async fn evidence(&self, context: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
+        let job = self.job.as_str();
+        let mut evidence = of_running(context, agents, job).await?;
+        let Some(update) = context.update_as_last_change(job) else {
+            return Ok(evidence);
+        };
+        let all = agents.job_allocations(job).await;
+        if let Some(name) = replaced_since(&all.map_err(|error| error.to_string())?, update.index) {
+            evidence.push(ProbeEvidence {
+                about: EvidenceSubject::Job(job.to_owned()),
+                time: None,
+                doubt: format!("the last `submit` has replaced `{name}`"),
+                if_old: if update.asks_for_new_tasks {
+                    OnStaleEvidence::WaitUnlessThroughout
+                } else {
+                    OnStaleEvidence::Fail
+                },
+            });
+        }
+        Ok(evidence)
+    }
+
+    fn job(&self) -> Option<&str> {
+        Some(&self.job)
+    }
+
+    fn job_mut(&mut self) -> Option<&mut String> {
+        Some(&mut self.job)
+    }
 }
 
 /// Returns the name of an allocation that was stopped and created again after this index.

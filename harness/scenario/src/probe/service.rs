@@ -1,25 +1,29 @@
 //! Checks whether a job's instances answer. Each gets a request at the address that the API reports.
 
+use std::fmt;
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
+use async_trait::async_trait;
 use futures::future::join_all;
 use rehearse_nomad::client::types::{AllocStub, Allocation};
 use rehearse_nomad::client::{ApiError, Query, segment};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::PollOutcome;
+use serde::Serialize;
 use serde_json::Value;
 
+use super::evidence::{Grounds, of_answering};
 use super::health::{self, AllocationCheckStatus, AllocationHealth};
 use super::own_services::instances_that;
-use super::{Condition, deployment, http};
+use super::{Condition, Probe, deployment, http};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::job::adapt::json::{list, text};
 use crate::plural::counted;
 use crate::probe::look::answer;
+use crate::step::StepContext;
 
-/// The syntax in scripts.
-pub const WORD: Keyword<Condition> = Keyword {
+pub(super) const WORD: Keyword<Condition> = Keyword {
     name: "service",
     about: "exactly this many instances of a job are healthy, and each responds to HTTP requests",
     args: &[
@@ -33,43 +37,81 @@ pub const WORD: Keyword<Condition> = Keyword {
         ),
     ],
     takes: &[],
-    build: |args| Condition::Service {
-        job: args.text("job"),
-        port: args.text("port"),
-        instances: args.opt_size("instances").unwrap_or_default(),
-        version: args.opt_text("version"),
+    build: |args| {
+        Condition::Service(ServiceProbe {
+            job: args.text("job"),
+            port: args.text("port"),
+            instances: args.opt_size("instances").unwrap_or_default(),
+            version: args.opt_text("version"),
+        })
     },
 };
 
 /// How long an instance may take to answer.
 pub const ANSWER_WITHIN: Duration = Duration::from_secs(2);
 
-/// Checks that exactly `instances` instances are healthy and that each answers, with `version` if it is
-/// given.
-pub async fn look(
-    agents: &AgentDirectory,
-    job: &str,
-    port: &str,
-    instances: usize,
-    version: Option<&str>,
-) -> PollOutcome<String> {
-    let allocations = answer!(agents.job_allocations(job).await);
-    let running = allocations.iter().filter(|alloc| alloc.is_running());
-    let answers = join_all(running.map(|alloc| check_instance(agents, alloc, port, version))).await;
-    let answers: Vec<_> = answers.into_iter().flatten().collect();
-    let healthy = answers.len();
-    let wrong: Vec<_> = answers.into_iter().filter_map(Result::err).collect();
-    if healthy == instances && wrong.is_empty() {
-        return PollOutcome::Done(instances_that("answer", instances));
+/// This many instances of a job are healthy, and each answers HTTP requests.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct ServiceProbe {
+    pub job: String,
+    /// The label of the port.
+    pub port: String,
+    /// How many.
+    pub instances: usize,
+    /// The version that each must report in its answer.
+    pub version: Option<String>,
+}
+
+impl fmt::Display for ServiceProbe {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let instances = counted(self.instances, "instance");
+        write!(f, "{instances} of `{}` answering", self.job)?;
+        match &self.version {
+            Some(version) => write!(f, " as version `{version}`"),
+            None => Ok(()),
+        }
     }
-    let mut seen = format!("{} of {instances}", counted(healthy, "healthy instance"));
-    if !wrong.is_empty() {
-        seen.push_str(&format!(": {}", wrong.join("; ")));
+}
+
+#[async_trait]
+impl Probe for ServiceProbe {
+    /// Checks that exactly `instances` instances are healthy and that each answers, with `version` if it is
+    /// given.
+    async fn look(&self, _: &StepContext<'_>, agents: &AgentDirectory) -> PollOutcome<String> {
+        let job = self.job.as_str();
+        let instances = self.instances;
+        let allocations = answer!(agents.job_allocations(job).await);
+        let running = allocations.iter().filter(|alloc| alloc.is_running());
+        let version = self.version.as_deref();
+        let checks = running.map(|alloc| check_instance(agents, alloc, &self.port, version));
+        let answers = join_all(checks).await;
+        let answers: Vec<_> = answers.into_iter().flatten().collect();
+        let healthy = answers.len();
+        let wrong: Vec<_> = answers.into_iter().filter_map(Result::err).collect();
+        if healthy == instances && wrong.is_empty() {
+            return PollOutcome::Done(instances_that("answer", instances));
+        }
+        let mut seen = format!("{} of {instances}", counted(healthy, "healthy instance"));
+        if !wrong.is_empty() {
+            seen.push_str(&format!(": {}", wrong.join("; ")));
+        }
+        if let Some(why) = deployment::waits_for_promotion(agents, job).await {
+            seen.push_str(&format!("; {why}"));
+        }
+        PollOutcome::NotYet(seen)
     }
-    if let Some(why) = deployment::waits_for_promotion(agents, job).await {
-        seen.push_str(&format!("; {why}"));
+
+    async fn evidence(&self, context: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
+        of_answering(context, agents, &self.job).await
     }
-    PollOutcome::NotYet(seen)
+
+    fn job(&self) -> Option<&str> {
+        Some(&self.job)
+    }
+
+    fn job_mut(&mut self) -> Option<&mut String> {
+        Some(&mut self.job)
+    }
 }
 
 /// Returns the result for one instance; `None` if it does not count as healthy.

@@ -1,18 +1,21 @@
 //! Checks how many versions of Nomad the servers run, from each server's point of view in gossip.
 
+use std::fmt;
+
+use async_trait::async_trait;
 use rehearse_nomad::client::types::MemberStatus;
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::PollOutcome;
+use serde::Serialize;
 
-use super::Condition;
 use super::evidence::{Grounds, first_hand, of_contacts};
 use super::members::{alive, check_each_view, server_of};
+use super::{Condition, Probe};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::lists::{joined, tally};
 use crate::step::StepContext;
 
-/// The syntax in scripts.
-pub const WORD: Keyword<Condition> = Keyword {
+pub(super) const WORD: Keyword<Condition> = Keyword {
     name: "versions",
     about: "the live servers run exactly this many different versions: 2 in the middle of an \
             upgrade, 1 before and after",
@@ -22,45 +25,66 @@ pub const WORD: Keyword<Condition> = Keyword {
         "how many",
     )],
     takes: &[],
-    build: |args| Condition::Versions {
-        different: args.opt_size("different").unwrap_or(1),
+    build: |args| {
+        Condition::Versions(VersionsProbe {
+            different: args.opt_size("different").unwrap_or(1),
+        })
     },
 };
 
-/// Checks that every server sees exactly this many versions among the servers that are alive.
-pub async fn look(agents: &AgentDirectory, different: usize) -> PollOutcome<String> {
-    let result = check_each_view(agents, |members| {
-        let alive = members
-            .own()
-            .filter(|member| member.status == MemberStatus::Alive);
-        let count = tally(alive.map(|member| member.tags.get("build").map_or("", String::as_str)));
-        let words = count
-            .iter()
-            .map(|(version, servers)| format!("{servers} of {version}"));
-        let seen = joined(words);
-        if count.len() == different {
-            Ok(seen)
-        } else {
-            Err(seen)
-        }
-    });
-    result.await
+/// Each server sees this many different versions among the servers that are alive.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct VersionsProbe {
+    /// How many.
+    pub different: usize,
 }
 
-/// Returns the last contact of the servers with a fault whose version no other server runs.
-pub(super) async fn evidence(context: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
-    let faulty = agents.left_out();
-    if faulty.servers().next().is_none() {
-        return first_hand();
+impl fmt::Display for VersionsProbe {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.different {
+            1 => f.write_str("one version among the servers"),
+            different => write!(f, "{different} versions among the servers"),
+        }
     }
-    let alive = alive(agents).await?;
-    let (doubtful, sure): (Vec<_>, Vec<_>) = alive
-        .iter()
-        .partition(|member| server_of(&faulty, member).is_some());
-    let decisive = doubtful.into_iter().filter(|member| {
-        let version = member.tags.get("build");
-        sure.iter().all(|other| other.tags.get("build") != version)
-    });
-    let servers = decisive.filter_map(|member| server_of(&faulty, member));
-    Ok(of_contacts(context, servers.collect()).await)
+}
+
+#[async_trait]
+impl Probe for VersionsProbe {
+    async fn look(&self, _: &StepContext<'_>, agents: &AgentDirectory) -> PollOutcome<String> {
+        let result = check_each_view(agents, |members| {
+            let alive = members
+                .own()
+                .filter(|member| member.status == MemberStatus::Alive);
+            let count =
+                tally(alive.map(|member| member.tags.get("build").map_or("", String::as_str)));
+            let words = count
+                .iter()
+                .map(|(version, servers)| format!("{servers} of {version}"));
+            let seen = joined(words);
+            if count.len() == self.different {
+                Ok(seen)
+            } else {
+                Err(seen)
+            }
+        });
+        result.await
+    }
+
+    /// Returns the last contact of the servers with a fault whose version no other server runs.
+    async fn evidence(&self, context: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
+        let faulty = agents.left_out();
+        if faulty.servers().next().is_none() {
+            return first_hand();
+        }
+        let alive = alive(agents).await?;
+        let (doubtful, sure): (Vec<_>, Vec<_>) = alive
+            .iter()
+            .partition(|member| server_of(&faulty, member).is_some());
+        let decisive = doubtful.into_iter().filter(|member| {
+            let version = member.tags.get("build");
+            sure.iter().all(|other| other.tags.get("build") != version)
+        });
+        let servers = decisive.filter_map(|member| server_of(&faulty, member));
+        Ok(of_contacts(context, servers.collect()).await)
+    }
 }

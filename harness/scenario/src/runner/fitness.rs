@@ -11,7 +11,7 @@ use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_nomad::target::{AgentState, Capability, Target};
 
 use crate::lists::joined_if_any;
-use crate::probe::Condition;
+use crate::probe::{Condition, NodesProbe, VotersProbe};
 use crate::step::StepContext;
 
 /// How long a cluster may take to become healthy. Autopilot considers a restarted server healthy after 10 s,
@@ -47,10 +47,15 @@ pub(super) async fn wait(context: &StepContext<'_>) -> Result<(), PollError> {
     for agents in context.everywhere().by_region() {
         wait_until(context, &agents, &Condition::Leader).await?;
         let healthy = Some(agents.servers().count());
-        wait_until(context, &agents, &Condition::Voters { healthy }).await?;
+        wait_until(
+            context,
+            &agents,
+            &Condition::Voters(VotersProbe { healthy }),
+        )
+        .await?;
         if !context.target.has_snapshot() {
             let ready = Some(agents.clients().count());
-            wait_until(context, &agents, &Condition::Nodes { ready }).await?;
+            wait_until(context, &agents, &Condition::Nodes(NodesProbe { ready })).await?;
         }
         if context.target.capabilities().contains(&Capability::Consul) {
             wait_until(context, &agents, &Condition::ConsulLeader).await?;
@@ -86,7 +91,7 @@ async fn wait_until(
 ) -> Result<(), PollError> {
     let within = context.allowed(context.scale_of_limits().allowed(WITHIN));
     let what = condition.to_string();
-    poll::eventually(within, INTERVAL, &what, || condition.look(agents))
+    poll::eventually(within, INTERVAL, &what, || condition.look(context, agents))
         .await
         .map(drop)
 }

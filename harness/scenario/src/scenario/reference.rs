@@ -1,52 +1,16 @@
 //! Generates `docs/scenario-reference.md` from the tables of the language.
 
+use std::collections::BTreeSet;
+
 use rehearse_nomad::target::Capability;
 
 use super::library;
 use crate::fault::Fault;
-use crate::grammar::{ArgumentPresence, ArgumentSyntax, Topic};
+use crate::grammar::{ArgumentPresence, ArgumentSyntax};
 use crate::pick::PICKS;
-use crate::probe::probe_words;
+use crate::probe::{PROBE_TOPICS, PROBES};
 use crate::step::{ArgumentDependency, BlockLabelKind, FORMS, StepSyntax};
 use crate::workload::WORKLOADS;
-
-/// All topics with their probes, in the order of the reference.
-const TOPICS: &[(Topic, &[&str])] = &[
-    (Topic::Checks, &["log"]),
-    (Topic::Faults, &[]),
-    (Topic::Measurements, &[]),
-    (Topic::Structure, &[]),
-    (
-        Topic::Jobs,
-        &[
-            "allocations",
-            "same_allocations",
-            "failed_allocations",
-            "completed",
-            "placement",
-            "settled",
-        ],
-    ),
-    (Topic::Deployments, &["deployment", "canaries", "version"]),
-    (
-        Topic::Tasks,
-        &[
-            "service",
-            "registered",
-            "task_event",
-            "task_output",
-            "client_tasks",
-        ],
-    ),
-    (Topic::Clients, &["nodes", "node", "drained"]),
-    (
-        Topic::Servers,
-        &["leader", "no_leader", "voters", "members"],
-    ),
-    (Topic::Upgrades, &["versions"]),
-    (Topic::Settings, &[]),
-    (Topic::Companions, &["consul_leader", "consul_services"]),
-];
 
 /// Returns the reference in Markdown.
 pub fn reference() -> String {
@@ -68,10 +32,13 @@ pub fn reference() -> String {
 
 fn write_index(text: &mut String) {
     text.push_str("## Index\n\n| Topic | Steps | Probes |\n|---|---|---|\n");
-    for &(topic, probes) in TOPICS {
+    let of_steps = FORMS.iter().map(|form| form.topic);
+    let of_probes = PROBE_TOPICS.iter().map(|(_, topic)| *topic);
+    for topic in BTreeSet::from_iter(of_steps.chain(of_probes)) {
         let forms = FORMS.iter().filter(|form| form.topic == topic);
         let steps = Vec::from_iter(forms.map(|form| link(form.name, &heading(form))));
-        let probes = Vec::from_iter(probes.iter().map(|name| link(name, name)));
+        let probes = PROBE_TOPICS.iter().filter(|(_, own)| *own == topic);
+        let probes = Vec::from_iter(probes.map(|(name, _)| link(name, name)));
         text.push_str(&format!(
             "| {} | {} | {} |\n",
             topic.title(),
@@ -86,10 +53,6 @@ fn write_index(text: &mut String) {
 fn link(name: &str, heading: &str) -> String {
     let anchor = heading.to_lowercase().replace('"', "").replace(' ', "-");
     format!("[`{name}`](#{anchor})")
-}
-
-fn indexed_probes() -> impl Iterator<Item = &'static str> {
-    TOPICS.iter().flat_map(|(_, probes)| *probes).copied()
 }
 
 fn write_steps(text: &mut String) {
@@ -126,9 +89,7 @@ fn heading(form: &StepSyntax) -> String {
 
 fn write_probes(text: &mut String) {
     text.push_str("## Probes\n\nWhat `expect` can check.\n\n");
-    let mut words = Vec::from_iter(probe_words());
-    words.sort_by_key(|word| indexed_probes().position(|name| name == word.name));
-    for word in words {
+    for word in PROBES {
         write_heading(text, word.name, word.about);
         write_arguments(text, word.args);
     }
@@ -218,24 +179,5 @@ fn capitalized(text: &str) -> String {
     match chars.next() {
         Some(first) => format!("{}{}", first.to_uppercase(), chars.as_str()),
         None => String::new(),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn sorted(names: impl IntoIterator<Item = &'static str>) -> Vec<&'static str> {
-        let mut names = Vec::from_iter(names);
-        names.sort_unstable();
-        names
-    }
-
-    #[test]
-    fn each_probe_has_one_topic() {
-        let mut probes = Vec::from_iter(probe_words().map(|word| word.name));
-        // This probe exists only in tests.
-        probes.retain(|name| *name != "test_log");
-        assert_eq!(sorted(indexed_probes()), sorted(probes));
     }
 }

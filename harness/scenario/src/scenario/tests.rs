@@ -7,7 +7,7 @@ use super::*;
 use crate::fault::Fault;
 use crate::grammar::{ArgumentSyntax, ArgumentType};
 use crate::pick::PICKS;
-use crate::probe::probe_words;
+use crate::probe::PROBES;
 use crate::step::{FORMS, Heal, Inject, Submit};
 use crate::workload::WORKLOADS;
 
@@ -182,7 +182,8 @@ fn every_word_is_documented_and_every_example_is_valid() {
         let formatted = format("x", form.example).expect("it is HCL");
         assert_eq!(formatted.trim_end(), form.example, "{}", form.name);
     }
-    let names = probe_words()
+    let names = PROBES
+        .iter()
         .map(|word| word.name)
         .chain(WORKLOADS.iter().map(|word| word.name))
         .chain(PICKS.iter().map(|word| word.name))
@@ -215,7 +216,7 @@ fn sample_arguments(args: &[ArgumentSyntax]) -> String {
 
 #[test]
 fn every_probe_workload_fault_and_pick_can_be_parsed() {
-    for word in probe_words() {
+    for word in PROBES {
         let args = sample_arguments(word.args);
         let steps = format!("expect \"{}\" {{\n{args}within = \"1s\"\n}}", word.name);
         let scenario = with_steps(&steps).unwrap_or_else(|error| panic!("{}: {error}", word.name));

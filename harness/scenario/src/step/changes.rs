@@ -84,10 +84,10 @@ impl StepContext<'_> {
     pub(super) fn record_expectation(&self, passed: &Step) {
         let Step::Expect(expect) = passed else { return };
         let is_denied = expect.when == When::Never;
-        self.lock().changes.has_expected_no_leader = match expect.condition() {
-            Some(Condition::Leader) => is_denied,
-            Some(Condition::NoLeader) if !is_denied => true,
-            Some(Condition::Voters { .. }) if !is_denied => false,
+        self.lock().changes.has_expected_no_leader = match expect.that {
+            Condition::Leader => is_denied,
+            Condition::NoLeader if !is_denied => true,
+            Condition::Voters(_) if !is_denied => false,
             _ => return,
         };
     }

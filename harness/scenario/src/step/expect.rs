@@ -18,7 +18,7 @@ use super::{
 };
 use crate::grammar::{ArgumentSyntax, ArgumentType, Topic};
 use crate::pick::AgentSelector;
-use crate::probe::{AnyProbe, Condition, Probe};
+use crate::probe::{CompletedProbe, Condition, OwnJobProbe};
 
 /// How often to check. Most conditions take a second or more, and each check needs some API calls.
 const INTERVAL: Duration = Duration::from_millis(100);
@@ -75,7 +75,7 @@ pub enum When {
 /// The step `expect`.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Expect {
-    pub that: AnyProbe,
+    pub that: Condition,
     pub when: When,
     #[serde(with = "super::seconds")]
     pub time: Duration,
@@ -91,7 +91,7 @@ fn build(statement: ParsedStepBlock) -> Step {
         [Some(time), _, _] => (When::Within, time),
         [_, Some(time), _] => (When::Throughout, time),
         [_, _, Some(time)] => (When::Never, time),
-        _ => (When::Eventually, that.get().patience()),
+        _ => (When::Eventually, that.probe().patience()),
     };
     let measured_as = statement.args.opt_text("measured_as");
     Step::Expect(Expect {
@@ -105,15 +105,11 @@ fn build(statement: ParsedStepBlock) -> Step {
 impl Expect {
     pub fn new(that: Condition, when: When, time: Duration) -> Self {
         Self {
-            that: AnyProbe::Released(that),
+            that,
             when,
             time,
             measured_as: None,
         }
-    }
-
-    pub fn condition(&self) -> Option<&Condition> {
-        self.that.get().released()
     }
 
     /// Returns whether it ends as soon as its probe is true.
@@ -124,7 +120,7 @@ impl Expect {
     async fn wait(
         &self,
         context: &StepContext<'_>,
-        that: &dyn Probe,
+        that: &Condition,
         limit: StepLimit,
     ) -> Result<String, StepError> {
         let start = Instant::now();
@@ -136,13 +132,13 @@ impl Expect {
     }
 
     fn is_settled(&self) -> bool {
-        matches!(self.that, AnyProbe::Settled(_))
+        matches!(self.that, Condition::Settled(_))
     }
 }
 
 impl fmt::Display for Expect {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let that = self.that.get();
+        let that = &self.that;
         let seconds = super::seconds::rounded(self.time);
         match self.when {
             When::Eventually => write!(f, "expect {that}"),
@@ -157,10 +153,10 @@ impl Action for Expect {
     async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
         // The probe's agents are chosen once, so that all checks are about the same ones.
         let mut that = self.that.clone();
-        if let Some(on) = that.agents_mut() {
+        if let Some(on) = that.probe_mut().and_then(|probe| probe.agents_mut()) {
             *on = AgentSelector::Named(context.pick(on).await?);
         }
-        let that = that.get();
+        let that = &that;
 
         let seen = match self.when {
             When::Eventually => {
@@ -186,12 +182,12 @@ impl Action for Expect {
     }
 
     fn needs(&self) -> Vec<Capability> {
-        self.that.get().needs()
+        self.that.probe().needs()
     }
 
     fn jobs(&self) -> Vec<String> {
         self.that
-            .get()
+            .probe()
             .jobs()
             .into_iter()
             .map(str::to_owned)
@@ -199,7 +195,7 @@ impl Action for Expect {
     }
 
     fn job_mut(&mut self) -> Option<&mut String> {
-        self.that.job_mut()
+        self.that.probe_mut()?.job_mut()
     }
 
     fn adapt_times(&mut self, times: RunTimes) {
@@ -209,7 +205,7 @@ impl Action for Expect {
         }
         self.time = times.limit(self.time);
         // The user's programs are no faster, so their grace is not shortened.
-        if let Some(Condition::OwnJob { expected, .. }) = self.condition() {
+        if let Condition::OwnJob(OwnJobProbe { expected, .. }) = &self.that {
             let shortened = times.scale_of_limits.allowed(expected.grace);
             self.time += expected.grace.saturating_sub(shortened);
         }
@@ -224,7 +220,7 @@ impl Step {
     /// Returns the condition of a step `expect`.
     pub fn condition(&self) -> Option<&Condition> {
         match self {
-            Self::Expect(expect) => expect.condition(),
+            Self::Expect(expect) => Some(&expect.that),
             _ => None,
         }
     }
@@ -232,20 +228,20 @@ impl Step {
     /// Returns the condition that the step waits for.
     pub fn awaited(&self) -> Option<&Condition> {
         match self {
-            Self::Expect(expect) if expect.waits() => expect.condition(),
+            Self::Expect(expect) if expect.waits() => Some(&expect.that),
             _ => None,
         }
     }
 
     /// Returns whether the run continues after this step has found violations.
     pub(crate) fn keeps_going(&self) -> bool {
-        matches!(self, Self::Expect(Expect { that: AnyProbe::Settled(probe), .. }) if probe.keep_going)
+        matches!(self, Self::Expect(Expect { that: Condition::Settled(probe), .. }) if probe.keep_going)
     }
 
     /// Returns whether it or a step inside searches an agent's log, which must then have no lines of other runs.
     pub fn reads_logs(&self) -> bool {
         match self {
-            Self::Expect(expect) => matches!(expect.that, AnyProbe::Log(_)),
+            Self::Expect(expect) => matches!(expect.that, Condition::Log(_)),
             _ => self.inner().iter().any(Self::reads_logs),
         }
     }
@@ -253,17 +249,15 @@ impl Step {
 
 async fn wait_until_true(
     context: &StepContext<'_>,
-    that: &dyn Probe,
+    that: &Condition,
     limit: StepLimit,
     measured_as: Option<&str>,
 ) -> Result<String, StepError> {
     let what = that.to_string();
-    let agents = context.agents_for(that, &what)?;
+    let agents = context.agents_for(that.probe(), &what)?;
     let start = Instant::now();
-    let interval = that
-        .released()
-        .map_or(INTERVAL, interval)
-        .max(that.interval_min())
+    let interval = interval(that)
+        .max(that.probe().interval_min())
         .max(context.inputs.pause_between_looks());
     let wait = context.wait_for_state(limit, interval, &what, || {
         Box::pin(fresh::look_with_evidence(context, that, &agents))
@@ -278,7 +272,7 @@ async fn wait_until_true(
         context.lock().measures.push(measure);
     }
     // Healthy voters have caught up, and the next steps may restart the last server that has the right state.
-    if let Some(Condition::Voters { .. }) = that.released() {
+    if matches!(that, Condition::Voters(_)) {
         Box::pin(agreement::compare_now(context, &agents)).await?;
     }
     Ok(seen)
@@ -287,11 +281,11 @@ async fn wait_until_true(
 /// Returns the pause between two checks. Listing a thousand allocations ten times a second would keep a core busy.
 fn interval(that: &Condition) -> Duration {
     match that {
-        Condition::Completed { allocations, .. } => {
+        Condition::Completed(CompletedProbe { allocations, .. }) => {
             INTERVAL * u32::try_from(allocations / 100).unwrap_or(1).clamp(1, 20)
         }
         // Each check sends requests to programs of the user.
-        Condition::OwnJob { .. } | Condition::Answers { .. } => INTERVAL * 3,
+        Condition::OwnJob(_) | Condition::Answers(_) => INTERVAL * 3,
         _ => INTERVAL,
     }
 }

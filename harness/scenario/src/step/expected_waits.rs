@@ -5,7 +5,10 @@ use rehearse_nomad::client::Api;
 use super::expect::When;
 use super::{ApiCallStep, Expect, Step, StepContext};
 use crate::job::JobName;
-use crate::probe::{AnyProbe, Condition, deployment};
+use crate::probe::{
+    AllocationsProbe, CompletedProbe, Condition, DeploymentProbe, RegisteredProbe,
+    SameAllocationsProbe, ServiceProbe, deployment,
+};
 
 /// The fields and values with which Nomad's API says that an allocation waits for a node.
 const WORDS_FOR_WAITING: [&str; 8] = [
@@ -59,14 +62,14 @@ impl StepContext<'_> {
     fn job_of_expectation(&self, expect: &Expect) -> Option<JobName> {
         if expect.when == When::Never {
             return match &expect.that {
-                AnyProbe::Placement(placement) => placement
+                Condition::Placement(placement) => placement
                     .job_on_all_clients(self)
                     .map(|id| self.job_name(id)),
-                AnyProbe::Released(that) if needs_allocation(that) => self.job_of_condition(that),
+                that if needs_allocation(that) => self.job_of_condition(that),
                 _ => None,
             };
         }
-        let that = expect.condition()?;
+        let that = &expect.that;
         let count = exact_count(that)?;
         let job = self.job_of_condition(that)?;
         // A higher count may be that of the other groups.
@@ -75,7 +78,9 @@ impl StepContext<'_> {
 
     fn job_of_condition(&self, that: &Condition) -> Option<JobName> {
         match that {
-            Condition::Registered { service, .. } => self.job_with_service(service),
+            Condition::Registered(RegisteredProbe { service, .. }) => {
+                self.job_with_service(service)
+            }
             _ => that.job().map(|id| self.job_name(id)),
         }
     }
@@ -105,15 +110,14 @@ impl StepContext<'_> {
 /// Returns how many allocations of its job a condition counts.
 fn exact_count(that: &Condition) -> Option<usize> {
     match that {
-        Condition::Allocations { running: count, .. }
-        | Condition::SameAllocations { running: count, .. }
-        | Condition::Completed {
+        Condition::Allocations(AllocationsProbe { running: count, .. })
+        | Condition::SameAllocations(SameAllocationsProbe { running: count, .. })
+        | Condition::Completed(CompletedProbe {
             allocations: count, ..
-        } => Some(*count),
+        }) => Some(*count),
         // A service says nothing about the other groups.
-        Condition::Service { instances: 0, .. } | Condition::Registered { instances: 0, .. } => {
-            Some(0)
-        }
+        Condition::Service(ServiceProbe { instances: 0, .. })
+        | Condition::Registered(RegisteredProbe { instances: 0, .. }) => Some(0),
         _ => None,
     }
 }
@@ -121,10 +125,9 @@ fn exact_count(that: &Condition) -> Option<usize> {
 /// Returns whether a condition says that its job works.
 fn needs_allocation(that: &Condition) -> bool {
     match that {
-        Condition::Deployment { status, .. } => status != deployment::FAILED,
-        Condition::Service { instances, .. } | Condition::Registered { instances, .. } => {
-            *instances > 0
-        }
+        Condition::Deployment(DeploymentProbe { status, .. }) => status != deployment::FAILED,
+        Condition::Service(ServiceProbe { instances, .. })
+        | Condition::Registered(RegisteredProbe { instances, .. }) => *instances > 0,
         _ => exact_count(that) > Some(0),
     }
 }

@@ -16,8 +16,8 @@ use super::expect::When;
 use super::heartbeats::LONGEST;
 use super::{StepContext, StepError};
 use crate::lists::joined;
+use crate::probe::Condition;
 use crate::probe::evidence::{EvidenceSubject, OnStaleEvidence, ProbeEvidence};
-use crate::probe::{Condition, Probe};
 
 const INTERVAL: Duration = Duration::from_millis(100);
 
@@ -49,21 +49,6 @@ impl ResultWithStaleEvidence {
     }
 }
 
-/// Checks a condition once. Allocations whose tasks have ended with their client do not count as running.
-pub(crate) async fn look(
-    context: &StepContext<'_>,
-    that: &Condition,
-    agents: &AgentDirectory,
-) -> PollOutcome<String> {
-    if let Condition::Deployment { job, status } = that {
-        return super::submitted::look(context, agents, job, status).await;
-    }
-    if that.job().is_none() {
-        return that.look(agents).await;
-    }
-    that.look(&with_ended_tasks(context, agents).await).await
-}
-
 /// Returns a list of these agents that knows when the tasks of each client have ended with it.
 pub(crate) async fn with_ended_tasks(
     context: &StepContext<'_>,
@@ -85,7 +70,7 @@ pub(crate) fn is_outdated(context: &StepContext<'_>, evidence: &ProbeEvidence) -
 /// Checks a probe once, with its evidence. It is true only if nothing but heartbeats is missing.
 pub(super) async fn look_with_evidence(
     context: &StepContext<'_>,
-    that: &dyn Probe,
+    that: &Condition,
     agents: &AgentDirectory,
 ) -> PollOutcome<ResultWithStaleEvidence> {
     match answer(context, that, agents, When::Within).await {
@@ -101,7 +86,7 @@ pub(super) async fn look_with_evidence(
 
 async fn answer(
     context: &StepContext<'_>,
-    that: &dyn Probe,
+    that: &Condition,
     agents: &AgentDirectory,
     when: When,
 ) -> PollOutcome<ResultWithStaleEvidence> {
@@ -109,7 +94,7 @@ async fn answer(
         Ok(seen) => seen,
         Err(not_true) => return not_true,
     };
-    let mut evidence = match that.evidence(context, agents).await {
+    let mut evidence = match that.probe().evidence(context, agents).await {
         Ok(evidence) => evidence,
         Err(why) => return PollOutcome::Silent(format!("{seen}, but {why}")),
     };
@@ -164,7 +149,7 @@ fn true_or_not<T>(look: PollOutcome<String>) -> Result<String, PollOutcome<T>> {
 /// true again.
 pub(super) async fn confirm(
     context: &StepContext<'_>,
-    that: &dyn Probe,
+    that: &Condition,
     agents: &AgentDirectory,
     mut answer: ResultWithStaleEvidence,
     deadline: Instant,
@@ -179,11 +164,11 @@ pub(super) async fn confirm(
 /// Completes a step `throughout`, in which the condition was true all the time.
 pub(super) async fn confirm_throughout(
     context: &StepContext<'_>,
-    that: &dyn Probe,
+    that: &Condition,
     agents: &AgentDirectory,
     seen: String,
 ) -> Result<String, StepError> {
-    let evidence = that.evidence(context, agents).await;
+    let evidence = that.probe().evidence(context, agents).await;
     if evidence.is_ok_and(|all| !all.iter().any(|part| is_outdated(context, part))) {
         return Ok(seen);
     }
@@ -199,7 +184,7 @@ pub(super) async fn confirm_throughout(
 /// Waits for as long as a heartbeat can take, or until `deadline` if that is later.
 async fn wait_for_evidence(
     context: &StepContext<'_>,
-    that: &dyn Probe,
+    that: &Condition,
     agents: &AgentDirectory,
     (when, deadline): (When, Instant),
     what: &str,
@@ -222,7 +207,7 @@ async fn wait_for_evidence(
 /// Returns what a step that has passed has seen.
 fn warn_of_old_state(
     context: &StepContext<'_>,
-    that: &dyn Probe,
+    that: &Condition,
     answer: ResultWithStaleEvidence,
 ) -> String {
     if answer.tolerated.is_empty() {

@@ -14,7 +14,7 @@ use super::{Expect, Step, StepContext, StepError};
 use crate::failure_kind::StepFailureKind;
 use crate::job::JobName;
 use crate::job::adapt::json::{list, services, text};
-use crate::probe::{AnyProbe, Condition};
+use crate::probe::{Condition, RegisteredProbe};
 
 /// A job that must be removed at the end of the run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -264,7 +264,7 @@ impl StepContext<'_> {
                 name
             }
             Step::Expect(Expect {
-                that: AnyProbe::Released(Condition::Registered { service, .. }),
+                that: Condition::Registered(RegisteredProbe { service, .. }),
                 ..
             }) => {
                 let name = self.find_service(service)?;

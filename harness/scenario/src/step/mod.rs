@@ -73,7 +73,7 @@ pub(crate) mod slowdown;
 mod snapshot;
 mod stop_job;
 mod submit;
-mod submitted;
+pub(crate) mod submitted;
 mod syntax;
 mod table;
 mod throughout;

@@ -9,7 +9,7 @@ use rehearse_nomad::spec::AgentName;
 
 use super::{Step, StepContext};
 use crate::job::JobName;
-use crate::probe::Condition;
+use crate::probe::{Condition, TaskOutputProbe};
 
 const RESPONSE_WITHIN: Duration = Duration::from_secs(2);
 
@@ -57,7 +57,7 @@ impl StepContext<'_> {
     /// Chooses the jobs that get marks: those whose output one of these steps searches.
     pub(crate) fn watch_outputs_for(&self, steps: &[&Step]) {
         for step in steps {
-            if let Some(Condition::TaskOutput { job, .. }) = step.awaited() {
+            if let Some(Condition::TaskOutput(TaskOutputProbe { job, .. })) = step.awaited() {
                 self.lock().searched_outputs.insert(job.clone());
             }
         }

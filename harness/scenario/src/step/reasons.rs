@@ -10,7 +10,7 @@ use rehearse_nomad::spec::AgentName;
 
 use super::{StepContext, StepError};
 use crate::failure_kind::StepFailureKind;
-use crate::probe::{Condition, Probe};
+use crate::probe::{Condition, RegisteredProbe};
 
 /// The types of events with which a client reports that it cannot start a task.
 const START_ERRORS: [&str; 4] = [
@@ -29,7 +29,7 @@ const AROUND_LOSS: Duration = Duration::from_secs(10);
 pub(super) async fn with_reasons(
     context: &StepContext<'_>,
     error: StepError,
-    that: &dyn Probe,
+    that: &Condition,
     agents: &AgentDirectory,
 ) -> StepError {
     let (StepError::Failed { why, timed }, Some(job)) = (&error, job_of(context, that)) else {
@@ -59,13 +59,13 @@ pub(super) async fn with_reasons(
     StepError::Failed { why, timed }
 }
 
-fn job_of(context: &StepContext<'_>, that: &dyn Probe) -> Option<String> {
-    if let Some(Condition::Registered { service, .. }) = that.released()
+fn job_of(context: &StepContext<'_>, that: &Condition) -> Option<String> {
+    if let Condition::Registered(RegisteredProbe { service, .. }) = that
         && let Some(job) = context.job_with_service(service)
     {
         return Some(job.id);
     }
-    that.jobs().pop().map(str::to_owned)
+    that.probe().jobs().pop().map(str::to_owned)
 }
 
 /// Returns whether a task has not started since its driver, or its preparation, reported an error.

@@ -12,7 +12,7 @@ use super::{ApiCallStep, Step, StepContext};
 use crate::job::JobName;
 use crate::job::adapt::json::text;
 use crate::probe::look::answer;
-use crate::probe::{Condition, deployment};
+use crate::probe::{Condition, DeploymentProbe, FailedAllocationsProbe, VersionProbe, deployment};
 
 /// A job that the run has registered, and whose deployment no step has judged yet.
 #[derive(Clone, Copy)]
@@ -42,15 +42,15 @@ impl StepContext<'_> {
             (
                 _,
                 Some(
-                    Condition::Deployment { job, .. }
-                    | Condition::FailedAllocations {
+                    Condition::Deployment(DeploymentProbe { job, .. })
+                    | Condition::FailedAllocations(FailedAllocationsProbe {
                         job, count: 1.., ..
-                    },
+                    }),
                 ),
             ) => {
                 self.lock().submitted.remove(&key(job));
             }
-            (_, Some(Condition::Version { job, number })) => {
+            (_, Some(Condition::Version(VersionProbe { job, number }))) => {
                 if let Some(submission) = self.lock().submitted.get_mut(&key(job)) {
                     submission.expected_version = Some(*number);
                 }
@@ -86,7 +86,7 @@ pub(super) fn replaces_deployment(call: &ApiCallStep, job: &JobName) -> bool {
 }
 
 /// Checks a job's deployment. If that of the submitted version has failed, no later one counts.
-pub(super) async fn look(
+pub(crate) async fn look(
     context: &StepContext<'_>,
     agents: &AgentDirectory,
     job: &str,

@@ -4,7 +4,7 @@
 use super::Step;
 use crate::fault::Fault;
 use crate::grammar::{ArgumentSyntax, KeywordArguments, Topic};
-use crate::probe::AnyProbe;
+use crate::probe::Condition;
 use crate::workload::Workload;
 
 /// The syntax of a kind of step.
@@ -76,7 +76,7 @@ pub enum ArgumentDependency {
 #[derive(Clone, Debug, PartialEq)]
 pub enum BlockLabel {
     /// A probe with its arguments.
-    Probe(AnyProbe),
+    Probe(Condition),
     /// A fault.
     Fault(Fault),
     /// A workload with its arguments.
@@ -111,7 +111,7 @@ macro_rules! objects {
 
 impl ParsedStepBlock {
     objects! {
-        probe, Probe, AnyProbe;
+        probe, Probe, Condition;
         fault, Fault, Fault;
         workload, Workload, Workload;
         measure, Measure, String;

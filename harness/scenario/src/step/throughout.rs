@@ -9,19 +9,19 @@ use super::reasons::with_reasons;
 use super::{StepContext, StepError, fresh};
 use crate::failure_kind::StepFailureKind;
 use crate::mutex::lock;
-use crate::probe::Probe;
+use crate::probe::Condition;
 
 /// How often to check the condition.
 const INTERVAL: Duration = Duration::from_millis(100);
 
 pub(super) async fn always(
     context: &StepContext<'_>,
-    that: &dyn Probe,
+    that: &Condition,
     lasting: Duration,
 ) -> Result<String, StepError> {
     let what = that.to_string();
-    let agents = context.agents_for(that, &what)?;
-    let interval = INTERVAL.max(that.interval_min());
+    let agents = context.agents_for(that.probe(), &what)?;
+    let interval = INTERVAL.max(that.probe().interval_min());
     let looked = poll::throughout(lasting, interval, &what, || async {
         match that.look(context, &agents).await {
             PollOutcome::Done(_) => Ok(()),
@@ -42,12 +42,12 @@ pub(super) async fn always(
 /// without an answer prove nothing.
 pub(super) async fn never(
     context: &StepContext<'_>,
-    that: &dyn Probe,
+    that: &Condition,
     lasting: Duration,
 ) -> Result<String, StepError> {
     let what = format!("never {that}");
-    let agents = context.agents_for(that, &what)?;
-    let interval = INTERVAL.max(that.interval_min());
+    let agents = context.agents_for(that.probe(), &what)?;
+    let interval = INTERVAL.max(that.probe().interval_min());
     // The checks without an answer: how long each took, and why.
     let silent = Mutex::new(Vec::new());
     let start = Instant::now();

@@ -14,7 +14,7 @@ use rehearse_cluster::process;
 use rehearse_nomad::spec::Arch;
 use rehearse_nomad::target::Capability;
 use rehearse_nomad::timeline::TimelineRecorder;
-use rehearse_scenario::probe::probe_words;
+use rehearse_scenario::probe::PROBES;
 use rehearse_scenario::scenario::{self, Scenario};
 use rehearse_scenario::step::{ActiveFaults, Step, StepContext, StepError, StepPosition, heal_all};
 use rehearse_scenario::workload::{WORKLOADS, WorkloadOutcome};
@@ -142,7 +142,7 @@ pub(crate) fn tests() -> Vec<Test> {
 fn every_word_has_a_row() {
     let rows = SITUATIONS.iter().flat_map(|situation| situation.rows);
     let has_row: BTreeSet<_> = rows.map(|row| row.word()).collect();
-    let mut words = Vec::from_iter(probe_words().map(|probe| probe.name));
+    let mut words = Vec::from_iter(PROBES.iter().map(|probe| probe.name));
     for workload in WORKLOADS {
         words.push(workload.name);
         words.extend(workload.takes.iter().map(|number| number.name));

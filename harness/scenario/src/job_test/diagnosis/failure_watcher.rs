@@ -15,7 +15,7 @@ use super::{Group, History, RunObservations, crashes, data, gaps, observe};
 use crate::failure_kind::StepFailureKind;
 use crate::job::adapt::NETWORK_TASK;
 use crate::job::{JobsAtStart, healthy_deadline};
-use crate::probe::{Condition, own_services};
+use crate::probe::{Condition, DeploymentProbe, own_services};
 use crate::report::allocations::{ReportedAllocation, ReportedTaskEvent, hide_secrets};
 use crate::step::{Step, StepContext, StepError, StepPosition};
 
@@ -398,11 +398,11 @@ fn waits_for_jobs(step: &Step, context: &StepContext<'_>) -> bool {
     let is_before_faults = context.ledger.ever_touched().is_empty();
     match step {
         Step::Expect(_) => match step.awaited() {
-            Some(Condition::Deployment { status, .. }) => {
+            Some(Condition::Deployment(DeploymentProbe { status, .. })) => {
                 is_before_faults && status != crate::probe::deployment::FAILED
             }
-            Some(Condition::OwnJob { .. }) => is_before_faults,
-            Some(Condition::Drained { .. }) => true,
+            Some(Condition::OwnJob(_)) => is_before_faults,
+            Some(Condition::Drained(_)) => true,
             _ => false,
         },
         Step::PromoteWhenHealthy(_) => is_before_faults,

@@ -291,7 +291,7 @@ fn has_waited(step: &Step) -> bool {
         Step::Parallel(parallel) => parallel.steps.iter().any(has_waited),
         _ if matches!(
             step.awaited(),
-            Some(Condition::Drained { .. } | Condition::Answers { .. })
+            Some(Condition::Drained(_) | Condition::Answers(_))
         ) =>
         {
             true

@@ -22,7 +22,7 @@ use rehearse_nomad::client::types::NodeStatus;
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::{self, PollOutcome};
 use rehearse_nomad::target::{Capability, Target};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 pub(crate) use self::known::KnownBug;
 pub(crate) use self::last_seen::remember_allocations;
@@ -36,7 +36,7 @@ use self::wanted::{State, Wait, Wanted};
 use super::evidence::{Grounds, of_heartbeats};
 use super::health::AllocationCheckStatus;
 use super::look::answer;
-use super::{AnyProbe, Probe};
+use super::{Condition, Probe};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::lists::first_few;
 use crate::plural::counted;
@@ -47,7 +47,7 @@ const MOMENT: Duration = Duration::from_millis(600);
 /// Longer than the shortest reschedule delay, which is 5 s.
 const STALLED_AFTER: Duration = Duration::from_secs(9);
 
-pub(super) const WORD: Keyword<AnyProbe> = Keyword {
+pub(super) const WORD: Keyword<Condition> = Keyword {
     name: "settled",
     about: "on real Nomad, each allocation that the jobs want works or rightly waits, and nothing changes for a moment. \
             A group that has never run fails, and any other wait is a warning: see [the rules](scheduler-soak.md#the-rules)",
@@ -67,7 +67,7 @@ pub(super) const WORD: Keyword<AnyProbe> = Keyword {
     ],
     takes: &[],
     build: |args| {
-        AnyProbe::Settled(SettledProbe {
+        Condition::Settled(SettledProbe {
             job: args.opt_text("job"),
             keep_going: args.is_on("keep_going"),
             must_be_whole: false,
@@ -76,7 +76,7 @@ pub(super) const WORD: Keyword<AnyProbe> = Keyword {
 };
 
 /// The probe of `expect "settled"`: the cluster is as its registered jobs say, and stays so for a moment.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct SettledProbe {
     job: Option<String>,
     pub(crate) keep_going: bool,

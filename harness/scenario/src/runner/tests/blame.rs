@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde_json::json;
 
 use super::*;
+use crate::probe::{AllocationsProbe, NodesProbe, VotersProbe};
 use crate::step::StepPosition;
 
 fn wait_for(that: Condition, when: When, time: Duration) -> Step {
@@ -37,12 +38,12 @@ fn call(path: &str, token: TokenSent, status: u16) -> Step {
 }
 
 fn running(job: &str) -> Step {
-    let that = Condition::Allocations {
+    let that = Condition::Allocations(AllocationsProbe {
         job: job.into(),
         running: 9,
         nodes: None,
         per_node: None,
-    };
+    });
     expect(that, UNTIL_ANSWERED)
 }
 
@@ -231,7 +232,7 @@ async fn a_busy_machine_changes_only_the_verdicts_that_it_can_explain() {
         (hold(1), Verdict::Passed),
         (
             wait_for(
-                Condition::Nodes { ready: Some(99) },
+                Condition::Nodes(NodesProbe { ready: Some(99) }),
                 When::Eventually,
                 Duration::from_secs(1),
             ),
@@ -243,7 +244,7 @@ async fn a_busy_machine_changes_only_the_verdicts_that_it_can_explain() {
         ),
         (
             Step::Expect(Expect::new(
-                Condition::Nodes { ready: Some(99) },
+                Condition::Nodes(NodesProbe { ready: Some(99) }),
                 When::Throughout,
                 Duration::from_secs(1),
             )),
@@ -287,7 +288,7 @@ async fn a_busy_machine_gets_more_patience_but_never_passes_a_limit_that_it_has_
             _ => {}
         }));
         let all_vote = scenario(vec![wait_for(
-            Condition::Voters { healthy: None },
+            Condition::Voters(VotersProbe { healthy: None }),
             when,
             time,
         )]);
@@ -308,7 +309,7 @@ async fn half_the_speed_excuses_a_missed_limit_and_nothing_else() {
         })
     };
     let watch = Step::Expect(Expect::new(
-        Condition::Nodes { ready: Some(99) },
+        Condition::Nodes(NodesProbe { ready: Some(99) }),
         When::Throughout,
         Duration::from_secs(1),
     ));

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::fake::AfterStart;
+use crate::probe::VotersProbe;
 
 const FSM_ERROR: &str = "[ERROR] nomad.fsm: UpsertJob failed: error=\"conflicting index\"\n";
 
@@ -102,7 +103,7 @@ async fn servers_that_disagree_are_the_cause_of_a_step_that_waits_in_vain() {
 #[tokio::test(flavor = "multi_thread")]
 async fn the_servers_are_compared_before_the_next_one_is_restarted() {
     let target = with_defect(Some(AfterStart::SkipsLastWrite)).await;
-    let voters = expect(Condition::Voters { healthy: None }, PATIENCE);
+    let voters = expect(Condition::Voters(VotersProbe { healthy: None }), PATIENCE);
     let steps = vec![submit(), submit(), restart(2), voters, restart(1)];
     let report = run_last(&target, steps, PATIENCE).await;
     assert_eq!(report.verdict, Verdict::Failed, "{report:?}");
@@ -112,7 +113,7 @@ async fn the_servers_are_compared_before_the_next_one_is_restarted() {
 #[tokio::test(flavor = "multi_thread")]
 async fn writes_during_the_comparison_are_no_difference() {
     let target = with_defect(None).await;
-    let voters = || expect(Condition::Voters { healthy: None }, PATIENCE);
+    let voters = || expect(Condition::Voters(VotersProbe { healthy: None }), PATIENCE);
     let writer = start(Workload::Writer { rate: 200 });
     let steps = vec![writer, more("writes", 5), restart(2), voters(), voters()];
     let report = run_last(&target, steps, PATIENCE).await;

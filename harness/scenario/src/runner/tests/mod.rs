@@ -11,7 +11,7 @@ use super::*;
 use crate::fake::{Defects, FakeTarget, lock};
 use crate::fault::Fault;
 use crate::pick::AgentSelector;
-use crate::probe::Condition;
+use crate::probe::{Condition, NodesProbe};
 use crate::step::slowdown::LoadHistory;
 use crate::step::{
     ApiCallStep, Check, CheckPhase, ClientCertificateChoice, Dispatch, Expect, ForEach, Heal, Hold,
@@ -68,7 +68,7 @@ fn wait_for_answer(path: &str) -> Step {
 }
 
 fn impossible() -> Step {
-    expect(Condition::Nodes { ready: Some(99) }, 250)
+    expect(Condition::Nodes(NodesProbe { ready: Some(99) }), 250)
 }
 
 fn inject(fault: Fault, server: u16) -> Step {
@@ -149,7 +149,10 @@ fn reason(report: &Report) -> &str {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_timeout_is_never_success() {
     let target = fake(Defects::default()).await;
-    let step = expect(Condition::Nodes { ready: Some(99) }, UNTIL_ANSWERED);
+    let step = expect(
+        Condition::Nodes(NodesProbe { ready: Some(99) }),
+        UNTIL_ANSWERED,
+    );
     let report = run_on(&target, vec![step]).await;
     assert_eq!(report.verdict, Verdict::Failed);
     assert!(reason(&report).contains("not within 3s"), "{report:?}");

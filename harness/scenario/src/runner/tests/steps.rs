@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use rehearse_nomad::target::Capability;
 
 use super::*;
+use crate::probe::{NodesProbe, VotersProbe};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn for_each_runs_its_steps_for_one_agent_after_the_other() {
@@ -17,7 +18,7 @@ async fn for_each_runs_its_steps_for_one_agent_after_the_other() {
                 on: AgentSelector::Each,
                 stop: StopOptions::default(),
             }),
-            expect(Condition::Voters { healthy: None }, PATIENCE),
+            expect(Condition::Voters(VotersProbe { healthy: None }), PATIENCE),
         ],
     })];
     let report = run_on(&target, steps).await;
@@ -48,7 +49,10 @@ async fn a_server_that_knows_no_leader_is_not_a_healthy_voter() {
         })),
         ..RunRequest::with_seed(1)
     };
-    let voters = expect(Condition::Voters { healthy: None }, UNTIL_ANSWERED);
+    let voters = expect(
+        Condition::Voters(VotersProbe { healthy: None }),
+        UNTIL_ANSWERED,
+    );
     let report = run(&scenario(vec![voters]), &target, request).await;
     assert_eq!(report.verdict, Verdict::Failed, "{report:?}");
     let message = reason(&report);
@@ -91,7 +95,7 @@ async fn only_a_heartbeat_after_the_begin_of_the_step_counts() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn only_throughout_counts_a_client_that_has_sent_no_heartbeat_since_its_fault() {
-    let all_ready = || Condition::Nodes { ready: Some(3) };
+    let all_ready = || Condition::Nodes(NodesProbe { ready: Some(3) });
     let cut_off = || {
         Step::Inject(Inject::new(
             Fault::Isolate,
@@ -177,7 +181,7 @@ async fn parallel_waits_for_all_steps_and_reports_the_worst() {
 async fn parallel_runs_all_steps_at_the_same_time() {
     let target = fake(Defects::default()).await;
     // The first step passes only after the second one.
-    let one_is_gone = expect(Condition::Nodes { ready: Some(2) }, PATIENCE);
+    let one_is_gone = expect(Condition::Nodes(NodesProbe { ready: Some(2) }), PATIENCE);
     let kill = Step::Inject(Inject::new(
         Fault::Kill,
         AgentSelector::Named(vec![AgentName::new(Role::Client, 1)]),
@@ -208,7 +212,11 @@ async fn an_interruption_also_ends_nested_steps() {
 async fn never_fails_as_soon_as_the_condition_is_true() {
     let target = fake(Defects::default()).await;
     let never = |that| Step::Expect(Expect::new(that, When::Never, Duration::from_millis(300)));
-    let report = run_on(&target, vec![never(Condition::Nodes { ready: Some(99) })]).await;
+    let report = run_on(
+        &target,
+        vec![never(Condition::Nodes(NodesProbe { ready: Some(99) }))],
+    )
+    .await;
     assert_eq!(report.verdict, Verdict::Passed, "{report:?}");
     let report = run_on(&target, vec![never(Condition::Leader)]).await;
     assert_eq!(report.verdict, Verdict::Failed, "{report:?}");
@@ -219,7 +227,7 @@ async fn never_fails_as_soon_as_the_condition_is_true() {
 
     // There is no agent left that could answer.
     let mut steps: Vec<Step> = (1..=3).map(|server| inject(Fault::Kill, server)).collect();
-    steps.push(never(Condition::Nodes { ready: Some(99) }));
+    steps.push(never(Condition::Nodes(NodesProbe { ready: Some(99) })));
     let report = run_on(&target, steps).await;
     assert_eq!(report.verdict, Verdict::Inconclusive, "{report:?}");
     assert!(reason(&report).contains("none can be asked"), "{report:?}");

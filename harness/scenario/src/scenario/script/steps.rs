@@ -9,7 +9,7 @@ use rehearse_nomad::spelling::suggest;
 use crate::fault::Fault;
 use crate::grammar::{Keyword, KeywordArguments};
 use crate::pick::{self, AgentSelector, has_role};
-use crate::probe::{build_probe, probe_words};
+use crate::probe::PROBES;
 use crate::scenario::ScenarioProblem;
 use crate::scenario::reader::{Reader, Span, Started};
 use crate::scenario::reference::quoted_list;
@@ -38,7 +38,7 @@ fn label_meaning(form: &StepSyntax) -> Option<&'static str> {
 fn suggest_step(word: &str) -> String {
     let step = if Fault::named(word).is_some() {
         format!("inject \"{word}\"")
-    } else if probe_words().any(|probe| probe.name == word) {
+    } else if PROBES.iter().any(|probe| probe.name == word) {
         format!("expect \"{word}\"")
     } else if WORKLOADS.iter().any(|workload| workload.name == word) {
         format!("start \"{word}\"")
@@ -110,13 +110,13 @@ impl Reader<'_> {
         let mut known = Vec::from_iter(form.args);
         match form.label {
             BlockLabelKind::Probe => {
-                let words: Vec<_> = probe_words().collect();
-                known.extend(self.find_word("probe", &words, text, place)?.args);
+                let word = self.find_word("probe", PROBES, text, place)?;
+                known.extend(word.args);
                 let args = self.parse_arguments(block, &known, Some(text));
                 if !self.problems.is_empty() {
                     return Some((None, args));
                 }
-                Some((build_probe(text, &args).map(BlockLabel::Probe), args))
+                Some((Some(BlockLabel::Probe((word.build)(&args))), args))
             }
             BlockLabelKind::Workload => {
                 let Some(word) = self.find_word("workload", WORKLOADS, text, place.clone()) else {
@@ -318,7 +318,7 @@ impl Reader<'_> {
         // After a problem, the probe may lack a value.
         if let Some(fault) = self.silenced_by
             && self.problems.is_empty()
-            && statement.probe().get().asks_servers()
+            && statement.probe().asks_servers()
         {
             let message = format!(
                 "every server has the fault `{fault}` here, so none can be asked: use `on = majority`, or `heal` it before this; \
