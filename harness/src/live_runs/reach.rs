@@ -201,6 +201,11 @@ impl Reach {
                 servers.len() + clients.len(),
             ),
             AgentSelector::Named(names) => (names.clone(), names.len()),
+            // Only local clusters have them.
+            AgentSelector::ConsulLeader
+            | AgentSelector::ConsulMajority
+            | AgentSelector::ConsulBeside { .. }
+            | AgentSelector::Vault => (Vec::new(), 0),
             AgentSelector::NodeRunning { .. } => (self.agents.preferred(&self.agents.own_nodes), 1),
         };
         let names = ranges(among.iter().map(AgentName::as_str));

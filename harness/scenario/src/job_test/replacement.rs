@@ -11,7 +11,7 @@ use super::as_word;
 use crate::job::adapt::json::{count, field_texts};
 use crate::job::http_check::PortCheck;
 use crate::job::{ScenarioJob, ScenarioJobs, ServiceEndpoint};
-use crate::pick::{AgentSelector, CompanionPick};
+use crate::pick::AgentSelector;
 use crate::probe::{
     Condition, ConsulServicesProbe, DeploymentProbe, OwnJobProbe, SameAllocationsProbe,
 };
@@ -600,9 +600,7 @@ impl<'a> Replacement<'a> {
                         None => job.clone_from(&aim.id),
                     }
                 }
-                _ if *pick == CompanionPick::Beside(SAMPLE_JOB).into() => {
-                    *pick = CompanionPick::Beside(&aim.id).into()
-                }
+                AgentSelector::ConsulBeside { job } if job == SAMPLE_JOB => job.clone_from(&aim.id),
                 _ => {}
             }
         }

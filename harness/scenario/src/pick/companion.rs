@@ -1,7 +1,4 @@
-//! Chooses processes of Consul and Vault. [`AgentSelector`] is released and cannot get variants, so it holds such a choice as a
-//! name that no agent can have.
-
-use std::fmt;
+//! Chooses processes of Consul and Vault. Each function returns no name if the cluster has no such process.
 
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom as _;
@@ -10,74 +7,57 @@ use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::eventually;
 use rehearse_nomad::spec::AgentName;
 
-use super::{AgentSelector, INTERVAL, LEADER_WITHIN, PickError, choose_some, first_node_running};
+use super::{INTERVAL, LEADER_WITHIN, PickError, first_node_running};
 
-const BESIDE: &str = "consul:beside:";
-
-#[derive(Clone, Copy)]
-pub enum CompanionPick<'a> {
-    Leader,
-    Majority,
-    /// The Consul agent on a client that runs this job.
-    Beside(&'a str),
-    Vault,
+pub(super) async fn leader_of_consul(agents: &AgentDirectory) -> Result<Vec<AgentName>, PickError> {
+    let servers = servers(agents, Product::Consul);
+    if servers.is_empty() {
+        return Ok(Vec::new());
+    }
+    Ok(vec![find_leader(&servers).await?])
 }
 
-impl From<CompanionPick<'_>> for AgentSelector {
-    fn from(pick: CompanionPick<'_>) -> Self {
-        Self::Named(vec![AgentName(match pick {
-            CompanionPick::Leader => "consul:leader".to_owned(),
-            CompanionPick::Majority => "consul:majority".to_owned(),
-            CompanionPick::Beside(job) => format!("{BESIDE}{job}"),
-            CompanionPick::Vault => "vault:server".to_owned(),
-        })])
+pub(super) async fn majority_of_consul(
+    agents: &AgentDirectory,
+    rng: &mut StdRng,
+) -> Vec<AgentName> {
+    let servers = servers(agents, Product::Consul);
+    if servers.is_empty() {
+        return Vec::new();
     }
+    // Without a quorum, there is no leader to include.
+    let leader = find_leader(&servers).await.ok();
+    majority_with(leader, names(&servers), rng)
 }
 
-impl<'a> CompanionPick<'a> {
-    pub(crate) fn of(pick: &'a AgentSelector) -> Option<Self> {
-        let name = pick.names().first()?.as_str();
-        let beside = name.strip_prefix(BESIDE).map(Self::Beside);
-        beside.or([Self::Leader, Self::Majority, Self::Vault]
-            .into_iter()
-            .find(|choice| AgentSelector::from(*choice) == *pick))
-    }
+/// Chooses the Consul agent on the client that runs this job.
+pub(super) async fn consul_beside(
+    agents: &AgentDirectory,
+    job: &str,
+) -> Result<Vec<AgentName>, PickError> {
+    let machine = Some(first_node_running(agents, job).await?);
+    let all = agents.companions().iter();
+    Ok(names(all.filter(|companion| {
+        companion.product == Product::Consul && companion.machine == machine
+    })))
+}
 
-    pub(super) fn product(self) -> Product {
-        match self {
-            Self::Vault => Product::Vault,
-            _ => Product::Consul,
-        }
-    }
+pub(super) fn vault(agents: &AgentDirectory) -> Vec<AgentName> {
+    names(&servers(agents, Product::Vault))
+}
 
-    pub(super) async fn choose(
-        self,
-        agents: &AgentDirectory,
-        rng: &mut StdRng,
-    ) -> Result<Vec<AgentName>, PickError> {
-        let mut all = agents.companions().to_vec();
-        all.retain(|companion| companion.product == self.product());
-        match self {
-            Self::Leader if !all.is_empty() => return Ok(vec![find_leader(&all).await?]),
-            Self::Majority if !all.is_empty() => {
-                all.retain(|companion| companion.is_server);
-                // Without a quorum, there is no leader to include.
-                let leader = find_leader(&all).await.ok();
-                let servers = all.into_iter().map(|server| server.name).collect();
-                return Ok(majority_with(leader, servers, rng));
-            }
-            Self::Beside(job) => {
-                let machine = Some(first_node_running(agents, job).await?);
-                all.retain(|companion| companion.machine == machine);
-            }
-            _ => all.retain(|companion| companion.is_server),
-        }
-        Ok(choose_some(
-            all.into_iter().map(|companion| companion.name).collect(),
-            rng,
-            |all| all / 2 + 1,
-        ))
-    }
+fn servers(agents: &AgentDirectory, product: Product) -> Vec<Companion> {
+    let all = agents.companions().iter();
+    all.filter(|companion| companion.product == product && companion.is_server)
+        .cloned()
+        .collect()
+}
+
+fn names<'a>(companions: impl IntoIterator<Item = &'a Companion>) -> Vec<AgentName> {
+    companions
+        .into_iter()
+        .map(|companion| companion.name.clone())
+        .collect()
 }
 
 async fn find_leader(companions: &[Companion]) -> Result<AgentName, PickError> {
@@ -97,17 +77,6 @@ fn majority_with(
     servers.truncate(servers.len() / 2 + 1);
     servers.sort();
     servers
-}
-
-impl fmt::Display for CompanionPick<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Leader => f.write_str("Consul's leader"),
-            Self::Majority => f.write_str("a majority of Consul's servers"),
-            Self::Beside(job) => write!(f, "a Consul agent beside `{job}`"),
-            Self::Vault => f.write_str("Vault"),
-        }
-    }
 }
 
 #[cfg(test)]

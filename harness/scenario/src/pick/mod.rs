@@ -16,7 +16,6 @@ use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_nomad::target::Capability;
 use serde::{Deserialize, Serialize};
 
-pub use self::companion::CompanionPick;
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword, KeywordArguments};
 use crate::lists::{joined, quoted};
 use crate::probe::leader;
@@ -52,6 +51,17 @@ pub enum AgentSelector {
     Each,
     /// The agents that were chosen by the last step that chose any.
     Last,
+    /// Consul's leader.
+    ConsulLeader,
+    /// The smallest random majority of Consul's servers that has its leader.
+    ConsulMajority,
+    /// The Consul agent on the client that [`Self::NodeRunning`] chooses.
+    ConsulBeside {
+        /// The job.
+        job: String,
+    },
+    /// The Vault server.
+    Vault,
 }
 
 /// The syntax of all ways to choose agents.
@@ -120,12 +130,12 @@ pub const PICKS: &[Keyword<AgentSelector>] = &[
     Keyword::plain(
         "consul_leader",
         "Consul's leader, without the Nomad server beside it",
-        |_| CompanionPick::Leader.into(),
+        |_| AgentSelector::ConsulLeader,
     ),
     Keyword::plain(
         "consul_majority",
         "Consul's leader and random other Consul servers: just more than half",
-        |_| CompanionPick::Majority.into(),
+        |_| AgentSelector::ConsulMajority,
     ),
     Keyword {
         name: "consul_beside",
@@ -136,9 +146,11 @@ pub const PICKS: &[Keyword<AgentSelector>] = &[
             "which job",
         )],
         takes: &[],
-        build: |args| CompanionPick::Beside(&args.text("job")).into(),
+        build: |args| AgentSelector::ConsulBeside {
+            job: args.text("job"),
+        },
     },
-    Keyword::plain("vault", "the Vault server", |_| CompanionPick::Vault.into()),
+    Keyword::plain("vault", "the Vault server", |_| AgentSelector::Vault),
 ];
 
 /// The internal name for a choice by names, which is written as the names themselves: `"server-1"`, or
@@ -158,7 +170,13 @@ pub(crate) fn role(args: &KeywordArguments, name: &str) -> Option<Role> {
 impl AgentSelector {
     /// Returns whose processes it chooses, unless these are Nomad's.
     pub(crate) fn product(&self) -> Option<Product> {
-        CompanionPick::of(self).map(CompanionPick::product)
+        match self {
+            Self::ConsulLeader | Self::ConsulMajority | Self::ConsulBeside { .. } => {
+                Some(Product::Consul)
+            }
+            Self::Vault => Some(Product::Vault),
+            _ => None,
+        }
     }
 
     /// Returns the agents, if they are chosen already.
@@ -171,9 +189,8 @@ impl AgentSelector {
 
     /// Returns the job by which it chooses.
     pub(crate) fn job(&self) -> Option<&str> {
-        match (self, CompanionPick::of(self)) {
-            (Self::NodeRunning { job }, _) => Some(job),
-            (_, Some(CompanionPick::Beside(job))) => Some(job),
+        match self {
+            Self::NodeRunning { job } | Self::ConsulBeside { job } => Some(job),
             _ => None,
         }
     }
@@ -181,8 +198,8 @@ impl AgentSelector {
     /// Returns whether it needs a server of Nomad that works, to ask it or to choose it.
     pub(crate) fn asks_servers(&self) -> bool {
         match self {
-            Self::Named(_) | Self::NodeRunning { .. } => self.job().is_some(),
-            Self::Everyone => false,
+            Self::NodeRunning { .. } | Self::ConsulBeside { .. } => true,
+            Self::Named(_) | Self::Everyone => false,
             _ => self.may_choose(Role::Server),
         }
     }
@@ -191,7 +208,8 @@ impl AgentSelector {
     pub(crate) fn by_job(&self, job: &str) -> Self {
         match self {
             Self::NodeRunning { .. } => Self::NodeRunning { job: job.into() },
-            _ => CompanionPick::Beside(job).into(),
+            Self::ConsulBeside { .. } => Self::ConsulBeside { job: job.into() },
+            other => other.clone(),
         }
     }
 
@@ -202,8 +220,15 @@ impl AgentSelector {
             Self::Named(names) => names.iter().any(|name| has_role(name, role)),
             Self::NodeRunning { .. } => role == Role::Client,
             Self::Everyone => true,
-            Self::Each | Self::Last => false,
-            _ => role == Role::Server,
+            Self::Leader | Self::Follower | Self::Followers | Self::Minority | Self::Majority => {
+                role == Role::Server
+            }
+            Self::Each
+            | Self::Last
+            | Self::ConsulLeader
+            | Self::ConsulMajority
+            | Self::ConsulBeside { .. }
+            | Self::Vault => false,
         }
     }
 
@@ -230,9 +255,6 @@ impl AgentSelector {
 
 impl fmt::Display for AgentSelector {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if let Some(pick) = CompanionPick::of(self) {
-            return pick.fmt(f);
-        }
         match self {
             Self::Leader => f.write_str("the leader"),
             Self::Follower => f.write_str("a follower"),
@@ -246,6 +268,10 @@ impl fmt::Display for AgentSelector {
             Self::NodeRunning { job } => write!(f, "a node running `{job}`"),
             Self::Each => f.write_str("each"),
             Self::Last => f.write_str("the same agents"),
+            Self::ConsulLeader => f.write_str("Consul's leader"),
+            Self::ConsulMajority => f.write_str("a majority of Consul's servers"),
+            Self::ConsulBeside { job } => write!(f, "a Consul agent beside `{job}`"),
+            Self::Vault => f.write_str("Vault"),
         }
     }
 }
@@ -304,10 +330,6 @@ impl AgentSelector {
                 all
             }
             Self::Named(wanted) => {
-                let wanted = match CompanionPick::of(self) {
-                    Some(pick) => pick.choose(agents, rng).await?,
-                    None => wanted.clone(),
-                };
                 let are_known = wanted.iter().all(|name| {
                     agents.get(name).is_some()
                         || agents
@@ -315,9 +337,17 @@ impl AgentSelector {
                             .iter()
                             .any(|companion| companion.name == *name)
                 });
-                if are_known { wanted } else { Vec::new() }
+                if are_known {
+                    wanted.clone()
+                } else {
+                    Vec::new()
+                }
             }
             Self::NodeRunning { job } => vec![first_node_running(agents, job).await?],
+            Self::ConsulLeader => companion::leader_of_consul(agents).await?,
+            Self::ConsulMajority => companion::majority_of_consul(agents, rng).await,
+            Self::ConsulBeside { job } => companion::consul_beside(agents, job).await?,
+            Self::Vault => companion::vault(agents),
             // The caller has already replaced these by names.
             Self::Each | Self::Last => Vec::new(),
         };

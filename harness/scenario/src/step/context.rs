@@ -414,10 +414,8 @@ impl<'t> StepContext<'t> {
         let pick = known.map_or_else(|| pick.clone(), AgentSelector::Named);
         // Agents that are chosen by name, or were chosen before, may have a fault.
         let among = match &pick {
-            AgentSelector::Named(_) if pick.product().is_none() && self.region.is_none() => {
-                self.everywhere()
-            }
-            AgentSelector::Named(_) if pick.product().is_none() => self.agents.clone(),
+            AgentSelector::Named(_) if self.region.is_none() => self.everywhere(),
+            AgentSelector::Named(_) => self.agents.clone(),
             AgentSelector::Everyone if self.region.is_none() => Self {
                 agents: self.everywhere(),
                 ..self.clone()

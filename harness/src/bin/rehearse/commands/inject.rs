@@ -9,7 +9,7 @@ use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::Target as _;
 use rehearse_plan::lists::quoted;
 use rehearse_scenario::fault::Fault;
-use rehearse_scenario::pick::{AgentSelector, CompanionPick};
+use rehearse_scenario::pick::AgentSelector;
 use rehearse_scenario::runner;
 
 use crate::context::Context;
@@ -47,7 +47,7 @@ pub fn group(word: &str) -> Option<AgentSelector> {
         "majority" => AgentSelector::Majority,
         "servers" => AgentSelector::All(Role::Server),
         "clients" => AgentSelector::All(Role::Client),
-        "consul-leader" => CompanionPick::Leader.into(),
+        "consul-leader" => AgentSelector::ConsulLeader,
         "everyone" => AgentSelector::Everyone,
         _ => return None,
     })
