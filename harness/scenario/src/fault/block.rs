@@ -3,12 +3,13 @@
 use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_nomad::target::{Capability, ControlError, Target, Traffic, Way};
 
-use super::{Effect, FaultWord};
+use super::{Effect, FaultWord, Victims};
 
 pub(super) const MUTE: FaultWord = FaultWord {
     name: "mute",
     about: "drops everything that an agent sends to other agents; it still receives",
     needs: Some(Capability::Block),
+    victims: Victims::Agents,
     takes_down: false,
     inject: |target, agent, _| Box::pin(block(target, agent, Way::Out, Traffic::All)),
     heal: |target, agent| target.heal(agent),

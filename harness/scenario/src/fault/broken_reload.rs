@@ -6,7 +6,7 @@ use rehearse_nomad::poll;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{Capability, CertificateKind, ControlError, Target};
 
-use super::{Effect, FaultWord};
+use super::{Effect, FaultWord, Victims};
 
 /// The content of the broken file.
 const BROKEN: &str = "<html>502 Bad Gateway</html>\n";
@@ -20,6 +20,7 @@ pub(super) const WORD: FaultWord = FaultWord {
             files (SIGHUP). Nomad 1.10.1 and later exits because of that. Healing restores the file, and starts \
             the agent if it exited",
     needs: Some(Capability::Reconfigure),
+    victims: Victims::Agents,
     takes_down: true,
     inject: |target, agent, _| Box::pin(inject(target, agent)),
     heal: |target, agent| Box::pin(heal(target, agent)),

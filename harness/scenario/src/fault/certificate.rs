@@ -3,12 +3,13 @@
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{Capability, CertificateKind, ControlError, Target};
 
-use super::{Effect, FaultWord};
+use super::{Effect, FaultWord, Victims};
 
 pub(super) const FOREIGN: FaultWord = FaultWord {
     name: "foreign-certificate",
     about: "restarts an agent with a certificate from another CA",
     needs: Some(Capability::Reconfigure),
+    victims: Victims::Agents,
     // The agent is stopped before it gets the certificate, and may refuse to start with it.
     takes_down: true,
     inject: |target, agent, _| Box::pin(restart_with(target, agent, CertificateKind::Foreign)),

@@ -4,7 +4,7 @@
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{Capability, Target};
 
-use super::{Effect, FaultWord};
+use super::{Effect, FaultWord, Victims};
 
 /// 30 days: longer than the lifetime of workload identities (24 h), and shorter than that of certificates.
 const AHEAD_SECONDS: u64 = 30 * 24 * 3600;
@@ -13,6 +13,7 @@ pub(super) const WORD: FaultWord = FaultWord {
     name: "clock",
     about: "sets the clock of a simulated agent 30 days ahead; the machine's own clock does not change",
     needs: Some(Capability::Clock),
+    victims: Victims::Agents,
     takes_down: false,
     inject: |target, agent, _| target.set_clock(agent, AHEAD_SECONDS),
     heal: |target, agent| target.set_clock(agent, 0),

@@ -4,7 +4,7 @@
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{AgentState, Capability, ControlError, Target};
 
-use super::{Effect, FaultWord};
+use super::{Effect, FaultWord, Victims};
 
 pub(super) const WORD: FaultWord = FaultWord {
     name: "corrupt-log",
@@ -12,6 +12,7 @@ pub(super) const WORD: FaultWord = FaultWord {
             starts it again; healing deletes its data and starts it as a new server at the \
             same address",
     needs: Some(Capability::Spoil),
+    victims: Victims::Agents,
     takes_down: true,
     inject: |target, agent, _| Box::pin(inject(target, agent)),
     heal: |target, agent| Box::pin(heal(target, agent)),

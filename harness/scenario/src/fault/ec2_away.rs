@@ -4,13 +4,14 @@
 use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_nomad::target::{Capability, ControlError, Target};
 
-use super::{Effect, FaultWord, failure};
+use super::{Effect, FaultWord, Victims, failure};
 
 pub(super) const WORD: FaultWord = FaultWord {
     name: "ec2-away",
     about: "replaces a client with a new one that finds the servers through EC2 (`provider=aws`). `rehearse` \
             responds instead of EC2, with an overload error. After healing, it responds with the servers",
     needs: Some(Capability::Ec2),
+    victims: Victims::Agents,
     takes_down: true,
     inject: |target, agent, _| Box::pin(inject(target, agent)),
     heal: |target, agent| Box::pin(heal(target, agent)),

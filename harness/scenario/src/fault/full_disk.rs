@@ -3,13 +3,14 @@
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{Capability, ControlError, Target};
 
-use super::{Effect, FaultWord};
+use super::{Effect, FaultWord, Victims};
 
 pub(super) const WORD: FaultWord = FaultWord {
     name: "full-disk",
     about: "completely fills a running agent's data disk; healing frees it, and \
             starts the agent if it ended",
     needs: Some(Capability::Fill),
+    victims: Victims::Agents,
     takes_down: true,
     inject: |target, agent, _| target.fill(agent),
     heal: |target, agent| Box::pin(heal(target, agent)),

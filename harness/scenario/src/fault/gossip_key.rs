@@ -7,13 +7,14 @@ use rehearse_nomad::client::types::MemberStatus;
 use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_nomad::target::{Capability, ControlError, Target};
 
-use super::{Effect, FaultWord, failure};
+use super::{Effect, FaultWord, Victims, failure};
 use crate::plural::counted;
 
 pub(super) const WORD: FaultWord = FaultWord {
     name: "wrong-gossip-key",
     about: "restarts a server with a gossip key that no other server has",
     needs: Some(Capability::Reconfigure),
+    victims: Victims::Servers("clients take no part in gossip"),
     // The server is stopped before it gets the other key.
     takes_down: true,
     inject: |target, agent, _| Box::pin(inject(target, agent)),

@@ -3,13 +3,14 @@
 use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_nomad::target::{Capability, ControlError, Target};
 
-use super::{Effect, FaultWord};
+use super::{Effect, FaultWord, Victims};
 
 /// A network cut: the agent runs, but reaches no other agent. This machine can still reach it.
 pub(super) const ISOLATE: FaultWord = FaultWord {
     name: "isolate",
     about: "cuts an agent off from all other agents, both ways",
     needs: Some(Capability::Isolate),
+    victims: Victims::Agents,
     takes_down: false,
     inject: |target, agent, _| Box::pin(isolate(target, agent)),
     heal: |target, agent| target.heal(agent),

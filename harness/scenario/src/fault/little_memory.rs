@@ -3,7 +3,7 @@
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{Capability, ControlError, Target};
 
-use super::{Effect, FaultWord};
+use super::{Effect, FaultWord, Victims};
 
 /// How much more memory the agent may use. With less, even an idle agent is killed at once.
 const SPARE_BYTES: u64 = 8 << 20;
@@ -13,6 +13,7 @@ pub(super) const WORD: FaultWord = FaultWord {
     about: "limits the memory of an agent and its tasks to 8 MiB more than they use, without \
             swap: the kernel kills processes that need more",
     needs: Some(Capability::Squeeze),
+    victims: Victims::Agents,
     takes_down: true,
     inject: |target, agent, _| target.squeeze(agent, Some(SPARE_BYTES)),
     heal: |target, agent| Box::pin(heal(target, agent)),

@@ -23,17 +23,18 @@ mod seal;
 mod shape;
 mod starve;
 mod trace;
+mod victims;
 
 use std::fmt;
 
 use futures::future::BoxFuture;
-use rehearse_nomad::companion::Product;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{AgentInfo, AgentState, Capability, ControlError, Target};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 pub(crate) use self::overlap::AgentChange;
 pub(crate) use self::trace::Effect;
+pub(crate) use self::victims::Victims;
 pub use node::drain;
 
 /// Generates [`Fault`] from a table with the definition of each variant.
@@ -135,6 +136,7 @@ pub(crate) struct FaultWord {
     pub about: &'static str,
     /// What the cluster must have; `None` if the HTTP API is enough.
     pub needs: Option<Capability>,
+    pub victims: Victims,
     /// Whether the agent's process may not be running while the fault is active.
     pub takes_down: bool,
     /// Gets the agent, and all agents that are affected at the same time, including that one.
@@ -198,19 +200,6 @@ impl Fault {
     /// Returns whether it is a network fault or a limit. These belong to the machine, and outlast a start of its agent.
     pub fn is_of_machine(self) -> bool {
         self.is_of_network() || matches!(self.word().effect, Effect::Limits)
-    }
-
-    /// Returns why it does not work on this product; `None` stands for Nomad.
-    pub(crate) fn misfit(self, product: Option<Product>) -> Option<String> {
-        match (self, product) {
-            (Self::Seal, Some(Product::Vault))
-            | (Self::Kill | Self::Stop | Self::Restart | Self::Pause, _) => None,
-            (Self::Seal, _) => Some("`seal` is for Vault".to_owned()),
-            (_, None) => None,
-            (_, Some(product)) => Some(format!(
-                "`{self}` is for Nomad's agents: {product} takes `kill`, `stop`, `restart` and `pause`"
-            )),
-        }
     }
 
     /// Returns whether it changes a client's node in Nomad, and leaves the agent alone.

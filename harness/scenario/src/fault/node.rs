@@ -11,7 +11,7 @@ use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{ControlError, Target};
 use serde_json::{Value, json};
 
-use super::{Effect, FaultWord, failure};
+use super::{Effect, FaultWord, Victims, failure};
 use crate::probe::look::{answer, answered};
 
 const NO_NODE: &str = "it has no node: only clients have one";
@@ -26,6 +26,7 @@ pub(super) const INELIGIBLE: FaultWord = FaultWord {
     name: "ineligible",
     about: "makes a client's node ineligible for new work; work that runs there stays",
     needs: None,
+    victims: Victims::Clients("a server has no node"),
     takes_down: false,
     inject: |target, agent, _| Box::pin(make_ineligible(target, agent)),
     heal: |target, agent| Box::pin(make_eligible(target, agent)),

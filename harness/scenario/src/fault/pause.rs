@@ -3,12 +3,13 @@
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{AgentState, Capability, ControlError, Target};
 
-use super::{Effect, FaultWord};
+use super::{Effect, FaultWord, Victims};
 
 pub(super) const WORD: FaultWord = FaultWord {
     name: "pause",
     about: "freezes an agent; its connections stay open, but it does not respond",
     needs: Some(Capability::Pause),
+    victims: Victims::Processes,
     takes_down: false,
     inject: |target, agent, _| target.pause(agent),
     heal: |target, agent| Box::pin(heal(target, agent)),

@@ -3,7 +3,7 @@
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{Capability, ControlError, Target};
 
-use super::{Effect, FaultWord};
+use super::{Effect, FaultWord, Victims};
 
 /// A crash: the process ends at once, without a clean shutdown.
 pub(super) const KILL: FaultWord = FaultWord {
@@ -11,6 +11,7 @@ pub(super) const KILL: FaultWord = FaultWord {
     about: "kills an agent with SIGKILL, as if its machine lost power: its tasks die, too, \
             and its connections are reset",
     needs: Some(Capability::Kill),
+    victims: Victims::Processes,
     takes_down: true,
     inject: |target, agent, _| target.kill(agent),
     heal: |target, agent| Box::pin(super::start_if_ended(target, agent)),
@@ -46,6 +47,7 @@ pub(super) const WIPE: FaultWord = FaultWord {
     about: "kills an agent with SIGKILL and deletes its data; healing starts it as a new \
             agent at the same address. If all servers were wiped, their ACLs are bootstrapped again",
     needs: Some(Capability::Wipe),
+    victims: Victims::Agents,
     inject: |target, agent, _| Box::pin(wipe(target, agent)),
     ..KILL
 };

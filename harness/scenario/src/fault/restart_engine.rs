@@ -4,7 +4,7 @@
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{Capability, ControlError, Target};
 
-use super::{Effect, FaultWord};
+use super::{Effect, FaultWord, Victims};
 
 pub(super) const WORD: FaultWord = FaultWord {
     name: "restart-engine",
@@ -12,6 +12,7 @@ pub(super) const WORD: FaultWord = FaultWord {
             `--restart-engine-with`; healing waits for the engine and starts the agents that \
             ended",
     needs: Some(Capability::RestartEngine),
+    victims: Victims::Everyone,
     takes_down: true,
     inject: |target, agent, together| Box::pin(inject(target, agent, together)),
     heal: |target, agent| Box::pin(heal(target, agent)),

@@ -5,7 +5,7 @@ use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{Capability, ControlError, Target, Unsupported};
 use serde_json::json;
 
-use super::{Effect, FaultWord, failure};
+use super::{Effect, FaultWord, Victims, failure};
 
 fn find(target: &dyn Target, name: &AgentName) -> Option<Companion> {
     target
@@ -18,6 +18,7 @@ pub(super) const WORD: FaultWord = FaultWord {
     name: "seal",
     about: "seals Vault, which then rejects every request",
     needs: Some(Capability::Vault),
+    victims: Victims::Vault,
     takes_down: false,
     inject: |target, name, _| Box::pin(inject(target, name)),
     // Starting Vault unseals it, also if it runs.

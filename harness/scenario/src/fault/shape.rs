@@ -2,12 +2,13 @@
 
 use rehearse_nomad::target::{Capability, Line};
 
-use super::{Effect, FaultWord};
+use super::{Effect, FaultWord, Victims};
 
 pub(super) const DELAY: FaultWord = FaultWord {
     name: "delay",
     about: "delays everything that an agent sends by 100 ms",
     needs: Some(Capability::Delay),
+    victims: Victims::Agents,
     takes_down: false,
     inject: |target, agent, _| target.shape(agent, Line::Late { ms: 100 }),
     heal: |target, agent| target.heal(agent),

@@ -2,7 +2,7 @@
 
 use rehearse_nomad::target::Capability;
 
-use super::{Effect, FaultWord};
+use super::{Effect, FaultWord, Victims};
 
 /// The remaining share of a processor, which is the smallest that Docker accepts. With 3 %, a simulated leader of a
 /// release build still sends its heartbeats in time.
@@ -12,6 +12,7 @@ pub(super) const WORD: FaultWord = FaultWord {
     name: "starve",
     about: "limits an agent to 1 % of one CPU core",
     needs: Some(Capability::Throttle),
+    victims: Victims::Agents,
     takes_down: false,
     inject: |target, agent, _| target.throttle(agent, Some(CPUS)),
     heal: |target, agent| target.throttle(agent, None),

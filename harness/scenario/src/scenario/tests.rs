@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use super::*;
-use crate::fault::Fault;
+use crate::fault::{Fault, Victims};
 use crate::grammar::{ArgumentSyntax, ArgumentType};
 use crate::pick::PICKS;
 use crate::probe::PROBES;
@@ -234,11 +234,11 @@ fn every_probe_workload_fault_and_pick_can_be_parsed() {
         with_steps(&steps).unwrap_or_else(|error| panic!("{}: {error}", word.name));
     }
     for fault in Fault::all() {
-        let on = match fault {
-            Fault::WrongGossipKey => "any(server)",
-            Fault::RestartEngine => "everyone",
-            Fault::Seal => "vault",
-            _ => "any(client)",
+        let on = match fault.victims() {
+            Victims::Servers(_) => "any(server)",
+            Victims::Everyone => "everyone",
+            Victims::Vault => "vault",
+            Victims::Agents | Victims::Processes | Victims::Clients(_) => "any(client)",
         };
         let steps = format!("inject \"{fault}\" {{\non = {on}\n}}\nheal \"{fault}\" {{}}");
         with_steps(&steps).unwrap_or_else(|error| panic!("{fault}: {error}"));

@@ -361,24 +361,7 @@ impl Reader<'_> {
         ) else {
             return;
         };
-        if fault == Fault::RestartEngine && pick != AgentSelector::Everyone {
-            let message = format!("`{fault}` affects every agent: use `on = everyone`");
-            self.add_problem(on.value.span(), message);
-        }
-        if let Some(message) = fault
-            .misfit(pick.product())
-            .filter(|_| pick != AgentSelector::Last)
-        {
-            self.add_problem(on.value.span(), message);
-        }
-        if pick.may_choose(Role::Client) && fault == Fault::WrongGossipKey {
-            let message = format!("`{fault}` is for servers: clients take no part in gossip");
-            self.add_problem(on.value.span(), message);
-        }
-        if pick.may_choose(Role::Server) && fault.is_of_node() {
-            let message = format!(
-                "`{fault}` is for clients: a server has no node (did you mean `any(client)`?)"
-            );
+        if let Some(message) = fault.misfit_of_choice(&pick) {
             self.add_problem(on.value.span(), message);
         }
     }
