@@ -2,7 +2,7 @@
 
 use rehearse_cluster::cluster::ClusterInternals as _;
 use rehearse_conformance::{self, CaseVerdict, ConformanceOptions};
-use rehearse_nomad::target::Target as _;
+use rehearse_nomad::target::{LocalTarget as _, Target as _};
 
 use super::Sandbox;
 use crate::needs::find;

@@ -1,13 +1,14 @@
 //! Faults: their effect on the cluster, and that healing removes them completely.
 
+use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use nomad_harness::Cluster;
 use rehearse_cluster::cluster::ClusterInternals as _;
 use rehearse_nomad::client::Query;
 use rehearse_nomad::poll::{PollOutcome, eventually};
-use rehearse_nomad::spec::AgentName;
-use rehearse_nomad::target::{AgentState, Capability, Line, Target as _};
+use rehearse_nomad::spec::{AgentName, Role};
+use rehearse_nomad::target::{AgentState, Capability, Line, LocalTarget as _, Target as _};
 use rehearse_scenario::fault::Fault;
 
 use super::Sandbox;
@@ -107,7 +108,10 @@ async fn a_network_fault_covers_an_agent_that_is_added_later() {
     assert_eq!(target.lacks(Capability::Block).await, None);
     assert_eq!(target.network_state(server.name()).await.unwrap(), blocked);
 
-    let new = target.add_client().await.unwrap();
+    let new = target
+        .add_agent(Role::Client, false, &BTreeMap::new())
+        .await
+        .unwrap();
     for (fault, name, expected) in cases {
         let address = format!("{}:4646", cluster.agent(name).unwrap().info().address);
         let reach = ["/usr/local/bin/rehearse-agent", "net", "reach", &address].map(str::to_owned);

@@ -8,7 +8,7 @@ use rehearse_cluster::cluster::ClusterInternals as _;
 use rehearse_cluster::engine::ProgramProvider;
 use rehearse_cluster::progress::ProgressReporter;
 use rehearse_nomad::spec::Arch;
-use rehearse_nomad::target::{Target as _, Traffic, Way};
+use rehearse_nomad::target::{LocalTarget as _, Target as _, Traffic, Way};
 use tokio::process::Command;
 
 use super::{Sandbox, needs};

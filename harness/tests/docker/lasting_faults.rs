@@ -9,7 +9,7 @@ use rehearse_cluster::cluster::{BuilderInternals as _, ClusterInternals as _};
 use rehearse_cluster::engine::EngineRequest;
 use rehearse_nomad::agent_config::{CONFIG_DIR, CONFIG_FILE};
 use rehearse_nomad::poll::{PollOutcome, eventually};
-use rehearse_nomad::target::{AgentState, Capability, Target as _};
+use rehearse_nomad::target::{AgentState, Capability, LocalTarget as _, Target as _};
 use rehearse_nomad::timeline::TimelineRecorder;
 use rehearse_scenario::fault::Fault;
 use rehearse_scenario::scenario;

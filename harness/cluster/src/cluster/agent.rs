@@ -2,7 +2,7 @@
 
 use rehearse_nomad::client::Api;
 use rehearse_nomad::spec::{AgentName, Role};
-use rehearse_nomad::target::{AgentInfo, AgentState, ControlError, Target as _};
+use rehearse_nomad::target::{AgentInfo, AgentState, ControlError, Shutdown, Target as _};
 
 use super::{Cluster, ClusterInternals as _};
 use crate::local::LocalCluster;
@@ -56,7 +56,8 @@ impl Agent<'_> {
     /// # Errors
     /// [`ControlError`], also if it did not end within 90 s and was killed.
     pub async fn stop(&self) -> Result<(), ControlError> {
-        self.target_of("stop").stop(self.name()).await
+        let target = self.target_of("stop");
+        target.stop(self.name(), Shutdown::default()).await
     }
 
     /// Starts it again, with the same address and data, and waits until its API answers. A client that finds no server

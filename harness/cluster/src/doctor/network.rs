@@ -6,7 +6,7 @@ use futures::future::BoxFuture;
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::environment::Environment;
 use rehearse_nomad::spec::{Arch, ClusterSpec, HTTP_PORT};
-use rehearse_nomad::target::{Target as _, Traffic, Way};
+use rehearse_nomad::target::{LocalTarget as _, Target as _, Traffic, Way};
 
 use super::DoctorFinding;
 use crate::docker::AgentRuntime;

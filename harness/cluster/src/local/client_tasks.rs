@@ -99,7 +99,7 @@ struct DriverState {
 }
 
 impl LocalCluster {
-    /// See [`Target::client_tasks`](rehearse_nomad::target::Target::client_tasks).
+    /// See [`LocalTarget::client_tasks`](rehearse_nomad::target::LocalTarget::client_tasks).
     pub(super) async fn read_client_tasks(
         &self,
         client: &AgentName,

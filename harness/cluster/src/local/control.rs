@@ -8,12 +8,13 @@ use std::time::{Duration, SystemTime};
 use async_trait::async_trait;
 use rehearse_nomad::client::Api;
 use rehearse_nomad::companion::{Companion, Product};
-use rehearse_nomad::finding::{RunFinding, RunFindingKind, to_notes};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::poll::rest;
 use rehearse_nomad::spec::{AgentName, HTTP_PORT, RPC_PORT, Role, SERF_PORT};
 use rehearse_nomad::target::{
     AgentInfo, AgentState, Capability, CertificateKind, ClientTask, ControlError, EngineInfo,
-    ExecOutput, Killed, Line, STOP_WITHIN, Signer, Target, Traffic, Unsupported, Way, all_agents,
+    ExecOutput, Killed, Line, LocalTarget, STOP_WITHIN, Shutdown, Signer, Target, Traffic,
+    Unsupported, Way, all_agents,
 };
 use semver::Version;
 use tokio::time::Instant;
@@ -208,26 +209,6 @@ impl Target for LocalCluster {
         self.folder.has_snapshot()
     }
 
-    async fn run_alone(
-        &self,
-        is_next: bool,
-        script: &str,
-        files: &[(String, Vec<u8>)],
-    ) -> Result<ExecOutput, ControlError> {
-        const ACTION: &str = "run a container beside";
-        let first = &self.record.agents[0];
-        let image = match self.next() {
-            _ if self.docker.processes().is_some() => {
-                return Err(self.failed(ACTION, &all_agents())(Unsupported));
-            }
-            Some(next) if is_next => &next.programs[&first.plan.arch].image,
-            _ => &first.image,
-        };
-        self.run_script(image, script, files)
-            .await
-            .map_err(self.failed(ACTION, &all_agents()))
-    }
-
     async fn own_failure(&self) -> Option<String> {
         if let Some(refused) = self.refused_setting().await {
             return Some(refused.to_string());
@@ -252,42 +233,8 @@ impl Target for LocalCluster {
         })
     }
 
-    async fn client_tasks(
-        &self,
-        client: &AgentName,
-    ) -> Result<Option<Vec<ClientTask>>, ControlError> {
-        let tasks = self.read_client_tasks(client).await;
-        tasks.map_err(|source| ControlError {
-            action: "list the tasks of",
-            agent: self.called(client),
-            source,
-        })
-    }
-
     fn setting(&self, key: &str) -> Option<&str> {
         self.record.spec.set.get(key).map(String::as_str)
-    }
-
-    async fn add_client(&self) -> Result<AgentName, ControlError> {
-        self.add_agent(Role::Client, false, &BTreeMap::new()).await
-    }
-
-    async fn add_agent(
-        &self,
-        role: Role,
-        is_next: bool,
-        changes: &BTreeMap<String, String>,
-    ) -> Result<AgentName, ControlError> {
-        self.grow(role, is_next, changes)
-            .await
-            .map_err(|source| ControlError {
-                action: match role {
-                    Role::Server => "add a server to",
-                    Role::Client => "add a client to",
-                },
-                agent: format!("cluster `{}`", self.name()),
-                source,
-            })
     }
 
     fn fit_sample_job(&self, job: &mut serde_json::Value) {
@@ -296,10 +243,6 @@ impl Target for LocalCluster {
 
     fn regions(&self) -> Vec<&str> {
         self.record.spec.regions().collect()
-    }
-
-    fn notes(&self) -> Vec<String> {
-        to_notes(&self.findings())
     }
 
     fn findings(&self) -> Vec<RunFinding> {
@@ -360,6 +303,10 @@ impl Target for LocalCluster {
             .clone()
     }
 
+    fn local(&self) -> Result<&dyn LocalTarget, ControlError> {
+        Ok(self)
+    }
+
     async fn state(&self, agent: &AgentName) -> Result<AgentState, ControlError> {
         if let Some(code) = self.code_of_stopped(agent).await {
             return Ok(AgentState::Exited {
@@ -382,15 +329,18 @@ impl Target for LocalCluster {
         act.await.map_err(self.failed("kill", agent))
     }
 
-    async fn stop(&self, agent: &AgentName) -> Result<(), ControlError> {
-        self.stop_within(agent, self.record.engine.slowness.allowed(STOP_WITHIN))
-            .await
-    }
-
-    async fn stop_within(&self, agent: &AgentName, limit: Duration) -> Result<(), ControlError> {
+    async fn stop(&self, agent: &AgentName, how: Shutdown) -> Result<(), ControlError> {
         self.expect("stop", agent, AgentState::Running).await?;
-        let stopped = self.stop_container(agent, limit).await;
-        match stopped.map_err(self.failed("stop", agent))? {
+        let usual = self.record.engine.slowness.allowed(STOP_WITHIN);
+        let limit = how.within.unwrap_or(usual);
+        let killed = if how.keep_tasks {
+            let stopped = self.stop_agent_alone(agent, limit).await;
+            stopped.map_err(self.failed("stop", agent))?
+        } else {
+            let stopped = self.stop_container(agent, limit).await;
+            stopped.map_err(self.failed("stop", agent))?
+        };
+        match killed {
             Some(killed) => Err(self.failed("cleanly stop", agent)(killed)),
             None => Ok(()),
         }
@@ -399,27 +349,6 @@ impl Target for LocalCluster {
     fn runs_tasks(&self, agent: &AgentName) -> bool {
         self.agent(agent).is_some()
             && super::plan::runs_tasks(&self.record, self.agent_record(agent))
-    }
-
-    async fn stop_keeping_tasks(
-        &self,
-        agent: &AgentName,
-        limit: Duration,
-    ) -> Result<(), ControlError> {
-        self.expect("stop", agent, AgentState::Running).await?;
-        let killed = self
-            .stop_agent_alone(agent, limit)
-            .await
-            .map_err(self.failed("stop", agent))?;
-        killed
-            .map_or(Ok(()), Err)
-            .map_err(self.failed("cleanly stop", agent))
-    }
-
-    async fn install_upgrade(&self, agent: &AgentName) -> Result<(), ControlError> {
-        self.install_next(agent)
-            .await
-            .map_err(self.failed("upgrade", agent))
     }
 
     async fn tasks_ended_at(&self, agent: &AgentName) -> Option<SystemTime> {
@@ -563,6 +492,135 @@ impl Target for LocalCluster {
         outcome.err()
     }
 
+    async fn reload(&self, agent: &AgentName) -> Result<(), ControlError> {
+        self.expect("reload", agent, AgentState::Running).await?;
+        let outcome = self.signal(agent, "HUP").await;
+        outcome.map_err(self.failed("reload", agent))
+    }
+
+    async fn restart_engine(&self) -> Result<(), ControlError> {
+        let outcome = self.run_engine_restart().await;
+        outcome.map_err(self.failed("restart the engine of", &all_agents()))
+    }
+
+    async fn engine_is_back(&self) -> Result<(), ControlError> {
+        let outcome = self.wait_for_engine().await;
+        outcome.map_err(self.failed("reach the engine of", &all_agents()))?;
+        if let Some(vault) = self.first(Product::Vault) {
+            self.start(&vault.name).await?;
+        }
+        Ok(())
+    }
+
+    fn next_version(&self) -> Option<Version> {
+        self.next().map(|next| next.version.clone())
+    }
+
+    async fn upgrade(&self, agent: &AgentName) -> Result<(), ControlError> {
+        let outcome = self.replace_program(agent, true).await;
+        outcome.map_err(self.failed("upgrade", agent))?;
+        self.check_faults_lasted(agent).await
+    }
+
+    async fn unsaved_paths(&self, client: &AgentName, container: &str) -> Vec<String> {
+        match self.task_container(client, container).await {
+            Some(id) => self.docker.unsaved_paths(&id).await.unwrap_or_default(),
+            None => Vec::new(),
+        }
+    }
+
+    async fn is_empty_path(&self, client: &AgentName, container: &str, path: &str) -> Option<bool> {
+        let id = self.task_container(client, container).await?;
+        self.docker.is_empty_path(&id, path).await
+    }
+
+    async fn blocked_egress(&self) -> Vec<(String, Option<String>)> {
+        self.read_egress_logs().await.unwrap_or_default()
+    }
+
+    async fn listeners(
+        &self,
+        client: &AgentName,
+        container: Option<&str>,
+    ) -> Option<Vec<std::net::SocketAddr>> {
+        self.open_addresses(client, container).await
+    }
+
+    async fn exec(
+        &self,
+        agent: &AgentName,
+        command: &[String],
+    ) -> Result<ExecOutput, ControlError> {
+        self.exec_in_container(self.container(agent), command)
+            .await
+            .map_err(self.failed("run a command in the container of", agent))
+    }
+}
+
+#[async_trait]
+impl LocalTarget for LocalCluster {
+    async fn run_alone(
+        &self,
+        is_next: bool,
+        script: &str,
+        files: &[(String, Vec<u8>)],
+    ) -> Result<ExecOutput, ControlError> {
+        const ACTION: &str = "run a container beside";
+        let first = &self.record.agents[0];
+        let image = match self.next() {
+            _ if self.docker.processes().is_some() => {
+                return Err(self.failed(ACTION, &all_agents())(Unsupported));
+            }
+            Some(next) if is_next => &next.programs[&first.plan.arch].image,
+            _ => &first.image,
+        };
+        self.run_script(image, script, files)
+            .await
+            .map_err(self.failed(ACTION, &all_agents()))
+    }
+
+    async fn client_tasks(
+        &self,
+        client: &AgentName,
+    ) -> Result<Option<Vec<ClientTask>>, ControlError> {
+        let tasks = self.read_client_tasks(client).await;
+        tasks.map_err(|source| ControlError {
+            action: "list the tasks of",
+            agent: self.called(client),
+            source,
+        })
+    }
+
+    async fn add_agent(
+        &self,
+        role: Role,
+        is_next: bool,
+        changes: &BTreeMap<String, String>,
+    ) -> Result<AgentName, ControlError> {
+        self.grow(role, is_next, changes)
+            .await
+            .map_err(|source| ControlError {
+                action: match role {
+                    Role::Server => "add a server to",
+                    Role::Client => "add a client to",
+                },
+                agent: format!("cluster `{}`", self.name()),
+                source,
+            })
+    }
+
+    async fn install_upgrade(&self, agent: &AgentName) -> Result<(), ControlError> {
+        self.install_next(agent)
+            .await
+            .map_err(self.failed("upgrade", agent))
+    }
+
+    async fn downgrade(&self, agent: &AgentName) -> Result<(), ControlError> {
+        let outcome = self.replace_program(agent, false).await;
+        outcome.map_err(self.failed("downgrade", agent))?;
+        self.check_faults_lasted(agent).await
+    }
+
     async fn block(
         &self,
         agent: &AgentName,
@@ -652,12 +710,6 @@ impl Target for LocalCluster {
         outcome.map_err(self.failed("keep the CA of", &all_agents()))
     }
 
-    async fn reload(&self, agent: &AgentName) -> Result<(), ControlError> {
-        self.expect("reload", agent, AgentState::Running).await?;
-        let outcome = self.signal(agent, "HUP").await;
-        outcome.map_err(self.failed("reload", agent))
-    }
-
     async fn give_gossip_key(
         &self,
         agent: &AgentName,
@@ -723,36 +775,6 @@ impl Target for LocalCluster {
         recorded.map_err(self.failed(RECORD_FAULT, agent))
     }
 
-    async fn restart_engine(&self) -> Result<(), ControlError> {
-        let outcome = self.run_engine_restart().await;
-        outcome.map_err(self.failed("restart the engine of", &all_agents()))
-    }
-
-    async fn engine_is_back(&self) -> Result<(), ControlError> {
-        let outcome = self.wait_for_engine().await;
-        outcome.map_err(self.failed("reach the engine of", &all_agents()))?;
-        if let Some(vault) = self.first(Product::Vault) {
-            self.start(&vault.name).await?;
-        }
-        Ok(())
-    }
-
-    fn next_version(&self) -> Option<Version> {
-        self.next().map(|next| next.version.clone())
-    }
-
-    async fn upgrade(&self, agent: &AgentName) -> Result<(), ControlError> {
-        let outcome = self.replace_program(agent, true).await;
-        outcome.map_err(self.failed("upgrade", agent))?;
-        self.check_faults_lasted(agent).await
-    }
-
-    async fn downgrade(&self, agent: &AgentName) -> Result<(), ControlError> {
-        let outcome = self.replace_program(agent, false).await;
-        outcome.map_err(self.failed("downgrade", agent))?;
-        self.check_faults_lasted(agent).await
-    }
-
     async fn set_clock(&self, agent: &AgentName, ahead: u64) -> Result<(), ControlError> {
         let outcome = self.put_clock(agent, ahead).await;
         outcome.map_err(self.failed("set the clock of", agent))
@@ -780,40 +802,6 @@ impl Target for LocalCluster {
 
     async fn ec2_refusals(&self) -> u64 {
         self.count_ec2_refusals().await
-    }
-
-    async fn unsaved_paths(&self, client: &AgentName, container: &str) -> Vec<String> {
-        match self.task_container(client, container).await {
-            Some(id) => self.docker.unsaved_paths(&id).await.unwrap_or_default(),
-            None => Vec::new(),
-        }
-    }
-
-    async fn is_empty_path(&self, client: &AgentName, container: &str, path: &str) -> Option<bool> {
-        let id = self.task_container(client, container).await?;
-        self.docker.is_empty_path(&id, path).await
-    }
-
-    async fn blocked_egress(&self) -> Vec<(String, Option<String>)> {
-        self.read_egress_logs().await.unwrap_or_default()
-    }
-
-    async fn listeners(
-        &self,
-        client: &AgentName,
-        container: Option<&str>,
-    ) -> Option<Vec<std::net::SocketAddr>> {
-        self.open_addresses(client, container).await
-    }
-
-    async fn exec(
-        &self,
-        agent: &AgentName,
-        command: &[String],
-    ) -> Result<ExecOutput, ControlError> {
-        self.exec_in_container(self.container(agent), command)
-            .await
-            .map_err(self.failed("run a command in the container of", agent))
     }
 }
 

@@ -227,7 +227,7 @@ impl LocalCluster {
         Ok(plan)
     }
 
-    /// See [`Target::run_alone`](rehearse_nomad::target::Target::run_alone).
+    /// See [`LocalTarget::run_alone`](rehearse_nomad::target::LocalTarget::run_alone).
     pub(super) async fn run_script(
         &self,
         image: &str,

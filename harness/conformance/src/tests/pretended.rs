@@ -10,7 +10,9 @@ use futures::future::join_all;
 use rehearse_nomad::client::{Api, ApiConfig};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::spec::{AgentName, Arch, Role};
-use rehearse_nomad::target::{AgentInfo, AgentState, Capability, ControlError, EngineInfo, Target};
+use rehearse_nomad::target::{
+    AgentInfo, AgentState, Capability, ControlError, EngineInfo, Shutdown, Target,
+};
 use rehearse_nomad::tls::CertificateAuthority;
 use semver::Version;
 use tokio::net::TcpListener;
@@ -134,7 +136,7 @@ impl Target for Pretended {
     async fn kill(&self, _: &AgentName) -> Result<(), ControlError> {
         unreachable!()
     }
-    async fn stop(&self, _: &AgentName) -> Result<(), ControlError> {
+    async fn stop(&self, _: &AgentName, _: Shutdown) -> Result<(), ControlError> {
         unreachable!()
     }
     async fn start(&self, _: &AgentName) -> Result<(), ControlError> {

@@ -7,11 +7,11 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use futures::future::join_all;
 use rehearse_nomad::client::{Api, LiveAgent};
-use rehearse_nomad::finding::{RunFinding, RunFindingKind, to_notes};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::poll::{self, PollError};
 use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_nomad::target::{
-    AgentInfo, AgentState, Capability, ControlError, EngineInfo, Target, Unsupported,
+    AgentInfo, AgentState, Capability, ControlError, EngineInfo, Shutdown, Target, Unsupported,
 };
 use serde_json::Value;
 
@@ -382,10 +382,6 @@ impl Target for NomadCluster {
         }
     }
 
-    fn notes(&self) -> Vec<String> {
-        to_notes(&self.findings())
-    }
-
     fn findings(&self) -> Vec<RunFinding> {
         let mut notes = Vec::new();
         let mut by_version = BTreeMap::<&str, Vec<&str>>::new();
@@ -453,7 +449,7 @@ impl Target for NomadCluster {
         unsupported("kill", agent)
     }
 
-    async fn stop(&self, agent: &AgentName) -> Result<(), ControlError> {
+    async fn stop(&self, agent: &AgentName, _: Shutdown) -> Result<(), ControlError> {
         unsupported("stop", agent)
     }
 

@@ -20,7 +20,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
 
 use async_trait::async_trait;
 use rehearse_nomad::client::{Api, ApiError};
@@ -28,7 +27,7 @@ use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{
     AgentInfo, AgentState, Capability, ControlError, EngineInfo, ExecOutput, FaultInterrupted,
-    Target,
+    Shutdown, Target,
 };
 use tokio::sync::Semaphore;
 
@@ -261,10 +260,6 @@ impl Target for LiveCluster {
         self.nomad.fit_sample_job(job);
     }
 
-    fn notes(&self) -> Vec<String> {
-        self.nomad.notes()
-    }
-
     fn findings(&self) -> Vec<RunFinding> {
         self.nomad.findings()
     }
@@ -313,8 +308,11 @@ impl Target for LiveCluster {
         self.end_process("kill", agent, scripts::KILL).await
     }
 
-    async fn stop(&self, agent: &AgentName) -> Result<(), ControlError> {
-        if !self.abilities.stops_machine(agent)
+    async fn stop(&self, agent: &AgentName, how: Shutdown) -> Result<(), ControlError> {
+        let keeps_tasks =
+            how.keep_tasks && self.abilities.lacks(agent, Capability::KeepTasks).is_none();
+        if keeps_tasks
+            || !self.abilities.stops_machine(agent)
             || self.abilities.lacks(agent, Capability::StopStart).is_some()
         {
             return self.end_process("stop", agent, scripts::STOP).await;
@@ -325,13 +323,6 @@ impl Target for LiveCluster {
         self.processes().remove(agent);
         self.nomad.disconnect(agent).await;
         Ok(())
-    }
-
-    async fn stop_keeping_tasks(&self, agent: &AgentName, _: Duration) -> Result<(), ControlError> {
-        if self.abilities.lacks(agent, Capability::KeepTasks).is_some() {
-            return self.stop(agent).await;
-        }
-        self.end_process("stop", agent, scripts::STOP).await
     }
 
     async fn start(&self, agent: &AgentName) -> Result<(), ControlError> {

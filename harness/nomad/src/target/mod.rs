@@ -1,11 +1,11 @@
 //! The interface to a running cluster, and to the functions for faults. Faults and probes only use
-//! [`Target`], never Docker or AWS directly, so each of them works on every kind of cluster.
-//!
-//! It is a single trait because users may implement it: moving a method to another trait would break their code.
+//! [`Target`], never Docker or AWS directly.
+//! [`LocalTarget`] has the functions that only local clusters have.
 
 mod capability;
 mod client_task;
 mod engine;
+mod local;
 mod network;
 
 use std::collections::BTreeSet;
@@ -18,13 +18,13 @@ use semver::Version;
 use serde::{Deserialize, Serialize};
 
 use crate::companion::Companion;
-use crate::finding::{RunFinding, RunFindingKind};
+use crate::finding::RunFinding;
 use crate::spec::{AgentName, Arch, Role};
-use crate::tls::CertificateAndKey;
 
 pub use self::capability::Capability;
 pub use self::client_task::ClientTask;
 pub use self::engine::EngineInfo;
+pub use self::local::{CertificateKind, LocalTarget, Signer};
 pub use self::network::{Line, Traffic, Way};
 
 /// An agent of a running cluster.
@@ -67,29 +67,6 @@ impl AgentInfo {
     }
 }
 
-/// The kind of a certificate for an agent or a caller of the API.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum CertificateKind {
-    /// A new valid certificate of the cluster's authority.
-    Own,
-    /// A certificate of the cluster's authority that expired yesterday.
-    Expired,
-    /// A certificate of another authority with the same name.
-    Foreign,
-    /// A certificate of the cluster's authority for another region.
-    OtherRegion,
-}
-
-/// An authority, and a certificate signed by it that callers can present.
-#[derive(Clone, Debug)]
-pub struct Signer {
-    /// The authority. Further trusted authorities may follow its certificate.
-    pub authority: CertificateAndKey,
-    /// What callers present.
-    pub caller: CertificateAndKey,
-}
-
 /// The target does not support a function.
 #[derive(Debug, thiserror::Error)]
 #[error("this cluster does not support it")]
@@ -97,6 +74,15 @@ pub struct Unsupported;
 
 /// How long an agent may take to end after SIGTERM, unless a scenario sets another limit. This is systemd's default.
 pub const STOP_WITHIN: Duration = Duration::from_secs(90);
+
+/// How [`Target::stop`] ends an agent.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Shutdown {
+    /// How long it may take; default: [`STOP_WITHIN`], and longer on a slow machine. Live clusters use their own limit.
+    pub within: Option<Duration>,
+    /// Whether a client's tasks keep running. It needs [`Capability::KeepTasks`].
+    pub keep_tasks: bool,
+}
 
 /// An agent was stopped, but only by SIGKILL, because it had not ended this long after SIGTERM.
 #[derive(Debug, thiserror::Error)]
@@ -260,15 +246,6 @@ pub trait Target: Send + Sync {
     ) -> Option<bool> {
         None
     }
-    /// Runs a shell script without a network. It gets these files, and the first or the next version as `nomad`.
-    async fn run_alone(
-        &self,
-        _is_next: bool,
-        _script: &str,
-        _files: &[(String, Vec<u8>)],
-    ) -> Result<ExecOutput, ControlError> {
-        unsupported("run a container beside", &all_agents())
-    }
     /// Returns how a part of `rehearse` has failed: the cluster's Docker proxy, or a setting that it wrote.
     async fn own_failure(&self) -> Option<String> {
         None
@@ -277,41 +254,9 @@ pub trait Target: Send + Sync {
     fn missing_task_api(&self) -> Option<String> {
         None
     }
-    /// Returns the tasks that are found on a client itself; `None` if its machine is off.
-    async fn client_tasks(
-        &self,
-        client: &AgentName,
-    ) -> Result<Option<Vec<ClientTask>>, ControlError> {
-        unsupported("list the tasks of", client)
-    }
-    /// Starts one more client. From then on, [`Target::agents`] lists it.
-    async fn add_client(&self) -> Result<AgentName, ControlError> {
-        unsupported("add a client to", &all_agents())
-    }
-    /// Like [`Target::add_client`], with any role, the first or the next version, and changes of the settings.
-    async fn add_agent(
-        &self,
-        _: Role,
-        _is_next: bool,
-        _changes: &std::collections::BTreeMap<String, String>,
-    ) -> Result<AgentName, ControlError> {
-        unsupported("add an agent to", &all_agents())
-    }
-    /// Like [`Target::upgrade`], back to the first version.
-    async fn downgrade(&self, agent: &AgentName) -> Result<(), ControlError> {
-        unsupported("downgrade", agent)
-    }
-    /// Returns notes for all reports, e.g. differences from the cluster that it imitates.
-    fn notes(&self) -> Vec<String> {
-        Vec::new()
-    }
-    /// Returns these notes as data.
+    /// Returns findings for all reports, e.g. differences from the cluster that it imitates.
     fn findings(&self) -> Vec<RunFinding> {
-        Vec::from_iter(
-            self.notes()
-                .iter()
-                .map(|note| RunFindingKind::Note.with(note)),
-        )
+        Vec::new()
     }
     /// Returns a folder on this machine's disk to which the agents write, if it is known.
     fn disk(&self) -> Option<&Path> {
@@ -326,29 +271,24 @@ pub trait Target: Send + Sync {
     /// Returns the client of one agent's HTTP API, with the management token.
     fn api(&self, agent: &AgentName) -> crate::client::Api;
 
+    /// Returns the functions of a local cluster.
+    ///
+    /// # Errors
+    /// If it is not one. Scenarios that use them are skipped on other clusters.
+    fn local(&self) -> Result<&dyn LocalTarget, ControlError> {
+        unsupported("change the machines of", &all_agents())
+    }
+
     /// Returns the state of the agent's process.
     async fn state(&self, agent: &AgentName) -> Result<AgentState, ControlError>;
     /// Ends the agent's process with SIGKILL and waits until it is gone.
     async fn kill(&self, agent: &AgentName) -> Result<(), ControlError>;
-    /// Ends the agent's process with SIGTERM, and waits for it. If it had to be killed after [`STOP_WITHIN`], the
-    /// error's cause is [`Killed`].
-    async fn stop(&self, agent: &AgentName) -> Result<(), ControlError>;
-    /// Like [`Target::stop`], with another time limit. Targets that cannot choose the limit use their own.
-    async fn stop_within(&self, agent: &AgentName, _: Duration) -> Result<(), ControlError> {
-        self.stop(agent).await
-    }
+    /// Ends the agent's process with SIGTERM, and waits for it. If it had to be killed, the error's cause is [`Killed`].
+    async fn stop(&self, agent: &AgentName, how: Shutdown) -> Result<(), ControlError>;
     /// Returns whether an agent is a client, or a server that is also a client.
     fn runs_tasks(&self, agent: &AgentName) -> bool {
         self.agent(agent)
             .is_some_and(|info| info.role == Role::Client)
-    }
-    /// Like [`Target::stop_within`] for a client, but its tasks keep running.
-    async fn stop_keeping_tasks(&self, agent: &AgentName, _: Duration) -> Result<(), ControlError> {
-        unsupported("keep the tasks of", agent)
-    }
-    /// Gives a running client the version of [`Target::upgrade`], for its next start.
-    async fn install_upgrade(&self, agent: &AgentName) -> Result<(), ControlError> {
-        unsupported("upgrade", agent)
     }
     /// Returns the last time at which all tasks of a client had ended together with it: now, if it does not run.
     /// Returns `None` if that has not happened, or is not known.
@@ -364,8 +304,8 @@ pub trait Target: Send + Sync {
     async fn resume(&self, agent: &AgentName) -> Result<(), ControlError>;
     /// Blocks all traffic between the agent and `peers`. It can still be reached from this machine.
     async fn isolate(&self, agent: &AgentName, peers: &[AgentName]) -> Result<(), ControlError>;
-    /// Makes the agents of these roles that are added later peers of the agent's [`Target::isolate`] or [`Target::block`],
-    /// until it is healed. A target that cannot add agents has nothing to do.
+    /// Makes the agents of these roles that are added later peers of the agent's [`Target::isolate`] or
+    /// [`LocalTarget::block`], until it is healed. A target that cannot add agents has nothing to do.
     fn cover_new_agents(&self, _: &AgentName, _: &[Role]) -> Result<(), ControlError> {
         Ok(())
     }
@@ -393,107 +333,9 @@ pub trait Target: Send + Sync {
     async fn lacks(&self, _: Capability) -> Option<String> {
         None
     }
-    /// Blocks some traffic between the agent and `peers`; [`Target::heal`] undoes it.
-    async fn block(
-        &self,
-        agent: &AgentName,
-        _peers: &[AgentName],
-        _way: Way,
-        _traffic: Traffic,
-    ) -> Result<(), ControlError> {
-        unsupported("block", agent)
-    }
-    /// Adds a network problem for the agent; [`Target::heal`] undoes it.
-    async fn shape(&self, agent: &AgentName, _: Line) -> Result<(), ControlError> {
-        unsupported("change the network of", agent)
-    }
-    /// Removes the data of a stopped agent.
-    async fn wipe(&self, agent: &AgentName) -> Result<(), ControlError> {
-        unsupported("wipe", agent)
-    }
-    /// Writes a certificate for the agent. The agent reads it at its start or when it reloads its
-    /// files.
-    async fn give_certificate(
-        &self,
-        agent: &AgentName,
-        _: CertificateKind,
-    ) -> Result<(), ControlError> {
-        unsupported("write the certificate of", agent)
-    }
-    /// Returns a certificate and key for a caller of the API.
-    async fn caller_certificate(
-        &self,
-        _: CertificateKind,
-    ) -> Result<(String, String), ControlError> {
-        let caller = AgentName("the caller".to_owned());
-        unsupported("create a certificate for", &caller)
-    }
-    /// Returns the authority that signs such certificates; for `Foreign`, a new one.
-    async fn signer(&self, _: CertificateKind) -> Result<Signer, ControlError> {
-        unsupported("find the CA of", &all_agents())
-    }
-    /// Writes the agent's configuration with these changes. It reads that when it starts or reloads its files.
-    async fn give_settings(
-        &self,
-        agent: &AgentName,
-        _changes: &std::collections::BTreeMap<String, String>,
-    ) -> Result<(), ControlError> {
-        unsupported("give settings to", agent)
-    }
-    /// Gives the agent its trusted authorities (PEM). It reads them when it starts or reloads its files.
-    async fn give_authorities(&self, agent: &AgentName, _pem: &str) -> Result<(), ControlError> {
-        unsupported("give a CA to", agent)
-    }
-    /// Stores the authority that signs from now on. Callers of the agents present its certificate, and trust it and
-    /// the authorities after it.
-    async fn keep_authority(&self, _: &Signer) -> Result<(), ControlError> {
-        unsupported("keep the CA of", &all_agents())
-    }
     /// Makes the agent read its files again (SIGHUP).
     async fn reload(&self, agent: &AgentName) -> Result<(), ControlError> {
         unsupported("reload", agent)
-    }
-    /// Writes a gossip key to a server's configuration, and with `ring` also to its keyring. The server
-    /// reads it at its start.
-    async fn give_gossip_key(
-        &self,
-        agent: &AgentName,
-        _key: &str,
-        _ring: bool,
-    ) -> Result<(), ControlError> {
-        unsupported("write the gossip key of", agent)
-    }
-    /// Returns the gossip key in the cluster's files.
-    fn gossip_key(&self) -> Option<String> {
-        None
-    }
-    /// Stores the new gossip key of the cluster.
-    async fn keep_gossip_key(&self, _: &str) -> Result<(), ControlError> {
-        unsupported("save the gossip key of", &all_agents())
-    }
-    /// Limits the agent to this many processors; `None` removes the limit.
-    async fn throttle(&self, agent: &AgentName, _: Option<f64>) -> Result<(), ControlError> {
-        unsupported("throttle", agent)
-    }
-    /// Limits the agent to this many more bytes of memory than it uses now; `None` removes the limit.
-    async fn squeeze(&self, agent: &AgentName, _: Option<u64>) -> Result<(), ControlError> {
-        unsupported("limit the memory of", agent)
-    }
-    /// Damages the Raft log of a stopped server.
-    async fn spoil_log(&self, agent: &AgentName) -> Result<(), ControlError> {
-        unsupported("damage the Raft log of", agent)
-    }
-    /// Returns whether the Raft log was damaged by [`Target::spoil_log`] and its data still exist.
-    async fn log_is_spoiled(&self, agent: &AgentName) -> Result<bool, ControlError> {
-        unsupported("check the Raft log of", agent)
-    }
-    /// Fills the file system with the agent's data completely; [`Target::unfill`] undoes it.
-    async fn fill(&self, agent: &AgentName) -> Result<(), ControlError> {
-        unsupported("fill the disk of", agent)
-    }
-    /// Frees the file system with the agent's data again.
-    async fn unfill(&self, agent: &AgentName) -> Result<(), ControlError> {
-        unsupported("free the disk of", agent)
     }
     /// Restarts the engine that runs the agents, which stops all of its containers, including those of
     /// others. Returns when it answers again.
@@ -511,36 +353,6 @@ pub trait Target: Send + Sync {
     /// Stops the agent and starts it with another version, with the same name, address and data.
     async fn upgrade(&self, agent: &AgentName) -> Result<(), ControlError> {
         unsupported("upgrade", agent)
-    }
-    /// Sets the clock of a simulated agent so many seconds ahead of the machine's clock, which is not changed.
-    async fn set_clock(&self, agent: &AgentName, _ahead: u64) -> Result<(), ControlError> {
-        unsupported("set the clock of", agent)
-    }
-    /// Gives stopped servers new addresses and, if `renamed`, new names. All agents learn them at their next start. This
-    /// cannot be undone.
-    async fn readdress(&self, servers: &[AgentName], _renamed: bool) -> Result<(), ControlError> {
-        let all = all_agents();
-        let first = servers.first().unwrap_or(&all);
-        unsupported("change the address of", first)
-    }
-    /// Writes the IDs and addresses of stopped servers to the `peers.json` of each. Returns the addresses.
-    async fn give_peers(&self, servers: &[AgentName]) -> Result<Vec<String>, ControlError> {
-        let all = all_agents();
-        let first = servers.first().unwrap_or(&all);
-        unsupported("write `peers.json` for", first)
-    }
-    /// Makes a stopped client find the servers through a simulated EC2 API, which returns errors.
-    async fn search_by_ec2(&self, client: &AgentName) -> Result<(), ControlError> {
-        unsupported("simulate EC2 for", client)
-    }
-    /// From now on, the simulated EC2 API answers. At its next start, the client finds the servers as before. Returns
-    /// `false` if there is no simulated EC2 API.
-    async fn ec2_answers(&self, client: &AgentName) -> Result<bool, ControlError> {
-        unsupported("simulate EC2 for", client)
-    }
-    /// Returns how many requests the simulated EC2 API has refused.
-    async fn ec2_refusals(&self) -> u64 {
-        0
     }
     /// Runs a command in the agent's container.
     async fn exec(&self, agent: &AgentName, _: &[String]) -> Result<ExecOutput, ControlError> {

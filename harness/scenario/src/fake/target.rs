@@ -8,9 +8,12 @@ use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
 use rehearse_nomad::client::{Api, ApiConfig, Token};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::poll;
 use rehearse_nomad::spec::{AgentName, Arch, Role};
-use rehearse_nomad::target::{AgentInfo, AgentState, Capability, ControlError, EngineInfo, Target};
+use rehearse_nomad::target::{
+    AgentInfo, AgentState, Capability, ControlError, EngineInfo, Shutdown, Target,
+};
 
 use super::{AfterStart, Cluster, Defects, PANICKED, Shared, lock, nomad};
 
@@ -169,8 +172,12 @@ impl Target for FakeTarget {
         is_dead.then(|| "the Docker proxy has ended".to_owned())
     }
 
-    fn notes(&self) -> Vec<String> {
-        self.notes.clone()
+    fn findings(&self) -> Vec<RunFinding> {
+        Vec::from_iter(
+            self.notes
+                .iter()
+                .map(|note| RunFindingKind::Note.with(note)),
+        )
     }
 
     fn agents(&self) -> &[AgentInfo] {
@@ -198,7 +205,7 @@ impl Target for FakeTarget {
         Ok(())
     }
 
-    async fn stop(&self, agent: &AgentName) -> Result<(), ControlError> {
+    async fn stop(&self, agent: &AgentName, _: Shutdown) -> Result<(), ControlError> {
         let panics = lock(&self.cluster).defects.panics_at_stop;
         self.record_action("stop", agent, Some(if panics { PANICKED } else { ENDED }));
         Ok(())

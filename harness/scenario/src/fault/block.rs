@@ -51,6 +51,6 @@ async fn block(
     traffic: Traffic,
 ) -> Result<(), ControlError> {
     let others = super::agents_where(target, |info| info.name != *agent);
-    target.block(agent, &others, way, traffic).await?;
+    target.local()?.block(agent, &others, way, traffic).await?;
     target.cover_new_agents(agent, &[Role::Server, Role::Client])
 }

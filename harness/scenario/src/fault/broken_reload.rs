@@ -28,14 +28,21 @@ pub(super) const WORD: FaultWord = FaultWord {
 };
 
 async fn inject(target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
-    target.give_authorities(agent, BROKEN).await?;
+    target.local()?.give_authorities(agent, BROKEN).await?;
     target.reload(agent).await?;
     poll::rest(ENDS_WITHIN).await;
     Ok(())
 }
 
 async fn heal(target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
-    let own = target.signer(CertificateKind::Own).await?.authority;
-    target.give_authorities(agent, &own.certificate).await?;
+    let own = target
+        .local()?
+        .signer(CertificateKind::Own)
+        .await?
+        .authority;
+    target
+        .local()?
+        .give_authorities(agent, &own.certificate)
+        .await?;
     super::start_if_ended(target, agent).await
 }

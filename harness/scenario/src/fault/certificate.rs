@@ -30,7 +30,7 @@ async fn restart_with(
     certificate: CertificateKind,
 ) -> Result<(), ControlError> {
     super::stop_if_running(target, agent).await?;
-    target.give_certificate(agent, certificate).await?;
+    target.local()?.give_certificate(agent, certificate).await?;
     target.start(agent).await
 }
 

@@ -15,8 +15,10 @@ pub(super) const WORD: FaultWord = FaultWord {
     needs: Some(Capability::Clock),
     victims: Victims::Agents,
     takes_down: false,
-    inject: |target, agent, _| target.set_clock(agent, AHEAD_SECONDS),
-    heal: |target, agent| target.set_clock(agent, 0),
+    inject: |target, agent, _| {
+        Box::pin(async move { target.local()?.set_clock(agent, AHEAD_SECONDS).await })
+    },
+    heal: |target, agent| Box::pin(async move { target.local()?.set_clock(agent, 0).await }),
     effect: Effect::Traced(|target, agent| Box::pin(trace(target, agent))),
 };
 

@@ -21,23 +21,23 @@ pub(super) const WORD: FaultWord = FaultWord {
 
 async fn inject(target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
     target.kill(agent).await?;
-    target.spoil_log(agent).await?;
+    target.local()?.spoil_log(agent).await?;
     target.start(agent).await
 }
 
 async fn heal(target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
     // Only once, and only if the log was damaged: this deletes the server's data.
-    if target.log_is_spoiled(agent).await? {
+    if target.local()?.log_is_spoiled(agent).await? {
         if target.state(agent).await? == AgentState::Running {
             target.kill(agent).await?;
         }
-        target.wipe(agent).await?;
+        target.local()?.wipe(agent).await?;
     }
     super::start_if_ended(target, agent).await
 }
 
 async fn trace(target: &dyn Target, agent: &AgentName) -> Option<String> {
-    let spoiled = target.log_is_spoiled(agent).await.ok()?;
+    let spoiled = target.local().ok()?.log_is_spoiled(agent).await.ok()?;
     let process = super::trace::process_state(target, agent).await?;
     spoiled.then(|| format!("Raft log damaged, {process}"))
 }

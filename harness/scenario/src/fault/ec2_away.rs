@@ -24,13 +24,13 @@ async fn inject(target: &dyn Target, agent: &AgentName) -> Result<(), ControlErr
         return Err(failure(target, agent, "respond in EC2's place to", why));
     }
     super::stop_if_running(target, agent).await?;
-    target.wipe(agent).await?;
-    target.search_by_ec2(agent).await?;
+    target.local()?.wipe(agent).await?;
+    target.local()?.search_by_ec2(agent).await?;
     target.start(agent).await
 }
 
 async fn heal(target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
-    if !target.ec2_answers(agent).await? {
+    if !target.local()?.ec2_answers(agent).await? {
         // The process that refused the requests has ended. The agent starts with a configuration that
         // contains the servers' addresses.
         super::stop_if_running(target, agent).await?;
@@ -39,6 +39,6 @@ async fn heal(target: &dyn Target, agent: &AgentName) -> Result<(), ControlError
 }
 
 async fn trace(target: &dyn Target) -> Option<String> {
-    let refused = target.ec2_refusals().await;
+    let refused = target.local().ok()?.ec2_refusals().await;
     (refused > 0).then(|| format!("{refused} requests to EC2 rejected"))
 }

@@ -12,12 +12,12 @@ pub(super) const WORD: FaultWord = FaultWord {
     needs: Some(Capability::Fill),
     victims: Victims::Agents,
     takes_down: true,
-    inject: |target, agent, _| target.fill(agent),
+    inject: |target, agent, _| Box::pin(async move { target.local()?.fill(agent).await }),
     heal: |target, agent| Box::pin(heal(target, agent)),
     effect: Effect::Limits,
 };
 
 async fn heal(target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
-    target.unfill(agent).await?;
+    target.local()?.unfill(agent).await?;
     super::start_if_ended(target, agent).await
 }

@@ -28,7 +28,7 @@ async fn inject(target: &dyn Target, agent: &AgentName) -> Result<(), ControlErr
 }
 
 async fn heal(target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
-    let known = target.gossip_key();
+    let known = target.local()?.gossip_key();
     let own = known
         .ok_or_else(|| failure(target, agent, "heal", "the cluster's gossip key is unknown"))?;
     restart_with(target, agent, &own).await
@@ -51,7 +51,7 @@ async fn trace(target: &dyn Target, agent: &AgentName) -> Option<String> {
         ));
     }
     // If the others accept it with the wrong key, the fault is there, and the cluster is to blame.
-    let right_key = target.gossip_key()?;
+    let right_key = target.local().ok()?.gossip_key()?;
     let keyring = target.api(agent).gossip_keys().await.ok()?;
     let has_wrong_key = keyring.keys.keys().any(|key| *key != right_key);
     has_wrong_key.then(|| "it has another gossip key".to_owned())
@@ -64,6 +64,6 @@ async fn restart_with(
 ) -> Result<(), ControlError> {
     super::stop_if_running(target, agent).await?;
     // An existing keyring takes precedence over the configuration.
-    target.give_gossip_key(agent, key, true).await?;
+    target.local()?.give_gossip_key(agent, key, true).await?;
     target.start(agent).await
 }

@@ -15,12 +15,14 @@ pub(super) const WORD: FaultWord = FaultWord {
     needs: Some(Capability::Squeeze),
     victims: Victims::Agents,
     takes_down: true,
-    inject: |target, agent, _| target.squeeze(agent, Some(SPARE_BYTES)),
+    inject: |target, agent, _| {
+        Box::pin(async move { target.local()?.squeeze(agent, Some(SPARE_BYTES)).await })
+    },
     heal: |target, agent| Box::pin(heal(target, agent)),
     effect: Effect::Limits,
 };
 
 async fn heal(target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
-    target.squeeze(agent, None).await?;
+    target.local()?.squeeze(agent, None).await?;
     super::start_if_ended(target, agent).await
 }

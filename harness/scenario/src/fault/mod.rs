@@ -29,7 +29,7 @@ use std::fmt;
 
 use futures::future::BoxFuture;
 use rehearse_nomad::spec::AgentName;
-use rehearse_nomad::target::{AgentInfo, AgentState, Capability, ControlError, Target};
+use rehearse_nomad::target::{AgentInfo, AgentState, Capability, ControlError, Shutdown, Target};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 pub(crate) use self::overlap::AgentChange;
@@ -267,7 +267,7 @@ async fn start_if_ended(target: &dyn Target, agent: &AgentName) -> Result<(), Co
 async fn stop_if_running(target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
     match target.state(agent).await? {
         // These faults are not about how the agent ends.
-        AgentState::Running => match target.stop(agent).await {
+        AgentState::Running => match target.stop(agent, Shutdown::default()).await {
             Err(error) if error.was_killed() => Ok(()),
             stopped => stopped,
         },

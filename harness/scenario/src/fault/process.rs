@@ -1,7 +1,7 @@
 //! Ways to end an agent's process. Healing starts it.
 
 use rehearse_nomad::spec::AgentName;
-use rehearse_nomad::target::{Capability, ControlError, Target};
+use rehearse_nomad::target::{Capability, ControlError, Shutdown, Target};
 
 use super::{Effect, FaultWord, Victims};
 
@@ -23,7 +23,7 @@ pub(super) const STOP: FaultWord = FaultWord {
     name: "stop",
     about: "stops an agent with SIGTERM, as an operator would, and waits until it has ended",
     needs: Some(Capability::StopStart),
-    inject: |target, agent, _| target.stop(agent),
+    inject: |target, agent, _| target.stop(agent, Shutdown::default()),
     ..KILL
 };
 
@@ -37,7 +37,7 @@ pub(super) const RESTART: FaultWord = FaultWord {
 };
 
 async fn restart(target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
-    target.stop(agent).await?;
+    target.stop(agent, Shutdown::default()).await?;
     target.start(agent).await
 }
 
@@ -54,5 +54,5 @@ pub(super) const WIPE: FaultWord = FaultWord {
 
 async fn wipe(target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
     target.kill(agent).await?;
-    target.wipe(agent).await
+    target.local()?.wipe(agent).await
 }

@@ -10,7 +10,9 @@ pub(super) const DELAY: FaultWord = FaultWord {
     needs: Some(Capability::Delay),
     victims: Victims::Agents,
     takes_down: false,
-    inject: |target, agent, _| target.shape(agent, Line::Late { ms: 100 }),
+    inject: |target, agent, _| {
+        Box::pin(async move { target.local()?.shape(agent, Line::Late { ms: 100 }).await })
+    },
     heal: |target, agent| target.heal(agent),
     effect: Effect::Queue,
 };
@@ -19,7 +21,14 @@ pub(super) const LOSS: FaultWord = FaultWord {
     name: "loss",
     about: "drops a tenth of the packets that an agent sends",
     needs: Some(Capability::Loss),
-    inject: |target, agent, _| target.shape(agent, Line::Lossy { percent: 10 }),
+    inject: |target, agent, _| {
+        Box::pin(async move {
+            target
+                .local()?
+                .shape(agent, Line::Lossy { percent: 10 })
+                .await
+        })
+    },
     ..DELAY
 };
 
@@ -27,6 +36,13 @@ pub(super) const RATE: FaultWord = FaultWord {
     name: "rate",
     about: "limits an agent to sending 256 kbit/s; packets that wait for more than 2 s are dropped",
     needs: Some(Capability::Rate),
-    inject: |target, agent, _| target.shape(agent, Line::Slow { kbit_per_s: 256 }),
+    inject: |target, agent, _| {
+        Box::pin(async move {
+            target
+                .local()?
+                .shape(agent, Line::Slow { kbit_per_s: 256 })
+                .await
+        })
+    },
     ..DELAY
 };

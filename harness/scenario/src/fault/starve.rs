@@ -14,7 +14,9 @@ pub(super) const WORD: FaultWord = FaultWord {
     needs: Some(Capability::Throttle),
     victims: Victims::Agents,
     takes_down: false,
-    inject: |target, agent, _| target.throttle(agent, Some(CPUS)),
-    heal: |target, agent| target.throttle(agent, None),
+    inject: |target, agent, _| {
+        Box::pin(async move { target.local()?.throttle(agent, Some(CPUS)).await })
+    },
+    heal: |target, agent| Box::pin(async move { target.local()?.throttle(agent, None).await }),
     effect: Effect::Limits,
 };

@@ -34,7 +34,7 @@ const HISTORY: [&str; 10] = [
 /// What a run has yet to undo on a live cluster. The list has names and numbers, but not the content of any job.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct ChangesToUndo {
-    /// A random word that is part of the names of the run's own jobs. Empty for a journal of an earlier release.
+    /// A random word that is part of the names of the run's own jobs. Empty if the stored journal has none.
     pub run: String,
     pub namespace: String,
     pub(crate) jobs: BTreeMap<String, RegisteredJob>,

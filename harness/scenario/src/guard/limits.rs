@@ -37,7 +37,7 @@ pub struct DryRunPlan {
     is_skipped: bool,
     pub spared: BTreeSet<AgentName>,
     announced: BTreeSet<JobName>,
-    /// `None` if an earlier release has stored it.
+    /// `None` if the stored plan has none.
     pub digest: Option<String>,
 }
 

@@ -104,7 +104,11 @@ impl ClientTasks {
         if !context.target.runs_tasks(client) {
             return Err(format!("`{client}` is not a client"));
         }
-        let tasks = context.target.client_tasks(client).await;
+        let target = context
+            .target
+            .local()
+            .map_err(|error| with_causes(&error))?;
+        let tasks = target.client_tasks(client).await;
         let tasks = match tasks.map_err(|error| with_causes(&error))? {
             Some(tasks) => tasks,
             None if self.starts.is_none() && self.task.is_none() => Vec::new(),

@@ -314,7 +314,7 @@ mod tests {
         let mut target = FakeTarget::start(Duration::from_millis(50), Defects::default()).await;
         target.journal = Some(folder.path().join("heal.journal"));
         killed_run(&target, vec![inject(Fault::Isolate, 2)]).await;
-        target.stop(&server(2)).await.unwrap();
+        Fault::Stop.inject(&target, &server(2), &[]).await.unwrap();
 
         let outcome = undo_leftovers(&target, UndoScope::All).await.unwrap();
         assert_eq!((outcome.undone.len(), outcome.notes), (1, Vec::new()));

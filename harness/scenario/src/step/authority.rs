@@ -45,10 +45,10 @@ impl Action for RotateAuthority {
     const CAN_BE_INTERRUPTED: bool = false;
 
     async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
-        let target = context.target;
+        let target = context.target.local()?;
         let old = target.signer(CertificateKind::Own).await?;
         let new = target.signer(CertificateKind::Foreign).await?;
-        let agents = crate::fault::agents_where(target, |_| true);
+        let agents = crate::fault::agents_where(context.target, |_| true);
         let mut both = new.clone();
         let texts = [&new, &old].map(|pki| pki.authority.certificate.trim_end());
         both.authority.certificate = texts.join("\n") + "\n";
@@ -82,7 +82,7 @@ pub(super) async fn set_trusted_authorities(
     signer: &Signer,
 ) -> Result<(), StepError> {
     let pem = &signer.authority.certificate;
-    context.target.give_authorities(agent, pem).await?;
+    context.target.local()?.give_authorities(agent, pem).await?;
     context
         .ledger
         .end_faults(agent, AgentChange::NewAuthorities, "a new CA file");

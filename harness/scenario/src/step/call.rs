@@ -341,7 +341,7 @@ async fn client_for_call(
     };
     let api = match (kind, call.certificate) {
         (Some(kind), _) => {
-            let (shown, key) = context.target.caller_certificate(kind).await?;
+            let (shown, key) = context.target.local()?.caller_certificate(kind).await?;
             api.showing(Some((&shown, &key)))
         }
         (None, ClientCertificateChoice::None) => api.showing(None),

@@ -195,7 +195,7 @@ async fn write_settings(
         let mut after = before.clone();
         after.extend(set.clone());
         if after != before {
-            context.target.give_settings(agent, &after).await?;
+            context.target.local()?.give_settings(agent, &after).await?;
             context.lock().settings.insert(agent.clone(), after);
             context
                 .ledger
@@ -296,8 +296,8 @@ async fn change_authority(
 ) -> Result<(), StepError> {
     let target = context.target;
     let made = [
-        target.signer(CertificateKind::Own).await?,
-        target.signer(CertificateKind::Foreign).await?,
+        target.local()?.signer(CertificateKind::Own).await?,
+        target.local()?.signer(CertificateKind::Foreign).await?,
     ];
     let [old, new] = context
         .lock()
@@ -325,7 +325,7 @@ async fn change_authority(
         }
     }
     if change.new_certificate {
-        target.keep_authority(&both).await?;
+        target.local()?.keep_authority(&both).await?;
     }
     // We can ask every agent, also in a wrong order: only the agents shall refuse each other.
     for agent in target.agents() {

@@ -6,7 +6,7 @@ use futures::future::join_all;
 use rehearse_nomad::companion::Product;
 use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::spec::AgentName;
-use rehearse_nomad::target::{self, Capability};
+use rehearse_nomad::target::{Capability, Shutdown};
 use rehearse_nomad::timeline::TimelineEventKind;
 use serde::Serialize;
 
@@ -159,9 +159,11 @@ pub(super) async fn inject_into(
             Fault::Restart => {
                 if target.is_live() && target.capabilities().contains(&Capability::KeepTasks) {
                     // EC2 needs minutes to stop and start a machine, and its node would be down by then.
-                    target
-                        .stop_keeping_tasks(agent, target::STOP_WITHIN)
-                        .await?;
+                    let how = Shutdown {
+                        within: None,
+                        keep_tasks: true,
+                    };
+                    target.stop(agent, how).await?;
                 } else {
                     stop.stop(context, agent).await?;
                 }

@@ -91,7 +91,11 @@ impl NewAgent {
 
 async fn add_ordinary_client(context: &StepContext<'_>) -> Result<String, StepError> {
     context.record_permanent_change("a client was added");
-    let agent = context.target.add_client().await?;
+    let agent = context
+        .target
+        .local()?
+        .add_agent(Role::Client, false, &BTreeMap::new())
+        .await?;
     context
         .ledger
         .record_new_agent(&agent, context.everywhere());
@@ -120,6 +124,7 @@ impl Action for NewAgent {
         configure::warn_if_unsecured(context, &self.set);
         let agent = context
             .target
+            .local()?
             .add_agent(self.role, self.is_next, &self.set)
             .await?;
         context

@@ -4,7 +4,7 @@ use std::fmt;
 use std::time::Duration;
 
 use rehearse_nomad::spec::AgentName;
-use rehearse_nomad::target::Capability;
+use rehearse_nomad::target::{Capability, Shutdown};
 use serde::Serialize;
 
 use super::{StepContext, StepError, goroutines};
@@ -66,11 +66,11 @@ impl StopOptions {
     ) -> Result<(), StepError> {
         let target = context.target;
         let limit = context.allowed(self.within.unwrap_or(rehearse_nomad::target::STOP_WITHIN));
-        let stop = match self.within {
-            _ if self.keeps_tasks(context, agent) => target.stop_keeping_tasks(agent, limit),
-            Some(_) => target.stop_within(agent, limit),
-            None => target.stop(agent),
+        let how = Shutdown {
+            within: Some(limit),
+            keep_tasks: self.keeps_tasks(context, agent),
         };
+        let stop = target.stop(agent, how);
         goroutines::save_if_killed(context, agent, limit, stop).await?;
         super::panic::check_stopped(context, agent).await
     }

@@ -64,7 +64,7 @@ impl Action for Readdress {
         let picked = context.pick(&self.on).await?;
         let names = quoted(&picked);
         context.record_permanent_change(&format!("{names} have new addresses"));
-        let moved = async { Ok(context.target.readdress(&picked, false).await?) };
+        let moved = async { Ok(context.target.local()?.readdress(&picked, false).await?) };
         while_stopped(context, &picked, TIMELINE_NAME, moved).await?;
         // A check that there is no leader needs an answer from each.
         for server in &picked {

@@ -42,7 +42,7 @@ impl Action for RecoverPeers {
         let names = agent_names(&context.untouched(), Role::Server);
         let mut addresses = Vec::new();
         let write_peers = async {
-            addresses = context.target.give_peers(&names).await?;
+            addresses = context.target.local()?.give_peers(&names).await?;
             Ok(())
         };
         while_stopped(context, &names, TIMELINE_NAME, write_peers).await?;

@@ -57,11 +57,11 @@ impl Action for Replace {
         context.record_permanent_change(&format!("there are new servers in place of {names}"));
         let replaced = async {
             for server in &picked {
-                context.target.wipe(server).await?;
+                context.target.local()?.wipe(server).await?;
                 let wipe = AgentChange::Inject(Fault::Wipe);
                 context.ledger.end_faults(server, wipe, "`replace`");
             }
-            Ok(context.target.readdress(&picked, true).await?)
+            Ok(context.target.local()?.readdress(&picked, true).await?)
         };
         while_stopped(context, &picked, TIMELINE_NAME, replaced).await?;
         Box::pin(super::bootstrap::if_all_are_empty(context, &picked)).await?;

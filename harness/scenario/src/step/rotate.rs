@@ -108,7 +108,7 @@ impl Action for RotateGossipKey {
     const CAN_BE_INTERRUPTED: bool = false;
 
     async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
-        let old = context.target.gossip_key();
+        let old = context.target.local()?.gossip_key();
         let old =
             old.ok_or_else(|| StepError::inconclusive("the cluster's gossip key is unknown"))?;
         let new = BASE64.encode(rand::random::<[u8; 32]>());
@@ -130,9 +130,13 @@ impl Action for RotateGossipKey {
         // All regions share one gossip network.
         for server in context.everywhere().servers() {
             let name = &server.info.name;
-            context.target.give_gossip_key(name, &new, false).await?;
+            context
+                .target
+                .local()?
+                .give_gossip_key(name, &new, false)
+                .await?;
         }
-        context.target.keep_gossip_key(&new).await?;
+        context.target.local()?.keep_gossip_key(&new).await?;
         Ok(seen)
     }
 
@@ -204,7 +208,10 @@ pub(super) async fn renew_certificates(
     agents: &[AgentName],
 ) -> Result<(), StepError> {
     let target = context.target;
-    let (shown, key) = target.caller_certificate(CertificateKind::Own).await?;
+    let (shown, key) = target
+        .local()?
+        .caller_certificate(CertificateKind::Own)
+        .await?;
     for agent in agents {
         // An agent that was just restarted may not listen yet.
         let what = format!("the certificate of {}", target.called(agent));
@@ -212,7 +219,10 @@ pub(super) async fn renew_certificates(
             answered(served_certificate(context, agent, (&shown, &key)).await)
         });
         let before = before.await.map_err(StepError::inconclusive)?;
-        target.give_certificate(agent, CertificateKind::Own).await?;
+        target
+            .local()?
+            .give_certificate(agent, CertificateKind::Own)
+            .await?;
         context
             .ledger
             .end_faults(agent, AgentChange::NewCertificate, "a new certificate");

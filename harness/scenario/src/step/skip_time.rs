@@ -52,10 +52,11 @@ impl Action for SkipTime {
     async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
         context.lock().skipped += self.by;
         let ahead = context.lock().skipped;
-        let agents = context.target.agents();
+        let target = context.target.local()?;
+        let agents = target.agents();
         let set = agents.iter().map(|agent| {
             let seconds = ahead.as_secs();
-            context.target.set_clock(&agent.name, seconds)
+            target.set_clock(&agent.name, seconds)
         });
         for outcome in join_all(set).await {
             outcome?;

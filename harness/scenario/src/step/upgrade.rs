@@ -165,7 +165,7 @@ async fn start_as(
     let upgraded = join_all(picked.iter().map(|agent| async move {
         let in_place = stop.keeps_tasks(context, agent);
         if in_place {
-            target.install_upgrade(agent).await?;
+            target.local()?.install_upgrade(agent).await?;
         }
         // A target would not report that it had to kill the agent.
         if target.state(agent).await? == AgentState::Running {
@@ -176,7 +176,7 @@ async fn start_as(
         } else if is_next {
             target.upgrade(agent).await?;
         } else {
-            target.downgrade(agent).await?;
+            target.local()?.downgrade(agent).await?;
         }
         recorder.record(TimelineEventKind::Injected, Some(agent), word);
         recorder.record(TimelineEventKind::Healed, Some(agent), word);

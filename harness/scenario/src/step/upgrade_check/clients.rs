@@ -137,8 +137,8 @@ fn probe_job(jobs: &[StoredJob]) -> Value {
 /// Returns the answers of a client, or why there are none.
 async fn ask(context: &StepContext<'_>, is_next: bool, job: &Value) -> Result<Client, String> {
     let files = [("/probe.json".to_owned(), job.to_string().into_bytes())];
-    let output = context
-        .target
+    let target = context.target.local().map_err(|error| error.to_string())?;
+    let output = target
         .run_alone(is_next, include_str!("probe.sh"), &files)
         .await
         .map_err(|error| error.to_string())?;

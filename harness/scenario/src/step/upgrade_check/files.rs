@@ -73,7 +73,12 @@ pub(super) async fn loads(
     // It prints the whole state.
     let script = "nomad operator snapshot state /snapshot >/dev/null 2>&1";
     let files = [("/snapshot".to_owned(), snapshot.to_vec())];
-    let output = context.target.run_alone(is_next, script, &files).await;
+    let output = context
+        .target
+        .local()
+        .ok()?
+        .run_alone(is_next, script, &files)
+        .await;
     let code = output.ok()?.code;
     // Higher codes come from the shell, e.g. after a lack of memory.
     (code <= 2).then_some(code == 0)
@@ -126,6 +131,7 @@ async fn refusal(
     let files: Vec<_> = files.collect();
     let output = context
         .target
+        .local()?
         .run_alone(is_next, "nomad config validate /files/*", &files)
         .await?;
     let lines: Vec<&str> = output

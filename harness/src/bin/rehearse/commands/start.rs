@@ -1,13 +1,14 @@
 //! `rehearse start`.
 
+use std::collections::BTreeMap;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use nomad_harness::failure::Failure;
 use rehearse_cluster::local::{LifecycleError, LocalCluster};
 use rehearse_hcl::duration;
-use rehearse_nomad::spec::AgentName;
-use rehearse_nomad::target::{AgentState, Target as _};
+use rehearse_nomad::spec::{AgentName, Role};
+use rehearse_nomad::target::{AgentState, LocalTarget as _, Target as _};
 use rehearse_plan::lists::quoted;
 use rehearse_scenario::runner::{UndoScope, machine_faults_by_hand};
 
@@ -57,7 +58,12 @@ pub async fn run(args: StartArgs, context: &Context) -> Result<ExitCode, Failure
     }
     let silent = start_agents(&cluster, &agents).await?;
     if args.add_client {
-        started.push(cluster.add_client().await.map_err(Failure::environment)?);
+        started.push(
+            cluster
+                .add_agent(Role::Client, false, &BTreeMap::new())
+                .await
+                .map_err(Failure::environment)?,
+        );
         cluster = context.open_complete(&selected.cluster).await?;
     }
     if selected.agents.is_empty() && machine_faults_by_hand(&cluster)?.is_empty() {
