@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use rehearse_live::attach::{AttachError, TaskPorts};
+use rehearse_nomad::client::types::DeploymentStatus;
 use rehearse_nomad::client::{ApiError, Query, cause, segment};
 use rehearse_nomad::escape;
 use rehearse_scenario::guard::listed;
@@ -256,7 +257,7 @@ fn begin_with_update(
             step => step.awaited().is_some(),
         });
         let wait = start.position(|step| {
-            matches!(step.awaited(), Some(Condition::Deployment(DeploymentProbe { job, status })) if job == id && status == "successful")
+            matches!(step.awaited(), Some(Condition::Deployment(DeploymentProbe { job, status: DeploymentStatus::Successful })) if job == id)
         })?;
         steps.remove(next + wait);
         return Some(format!(

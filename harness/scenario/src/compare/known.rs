@@ -70,6 +70,8 @@ pub(super) fn explains(outcome: &ComparisonOutcome, row: &MeasureRow, side: usiz
 
 #[cfg(test)]
 mod tests {
+    use rehearse_nomad::client::types::DeploymentStatus;
+
     use super::*;
     use crate::probe::{Condition, DeploymentProbe};
     use crate::step::{Expect, Step};
@@ -83,7 +85,9 @@ mod tests {
                 ..
             }) => {
                 let deploys = match that {
-                    Condition::Deployment(DeploymentProbe { status, .. }) => status == "successful",
+                    Condition::Deployment(DeploymentProbe { status, .. }) => {
+                        *status == DeploymentStatus::Successful
+                    }
                     other => matches!(other, Condition::Canaries(_)),
                 };
                 vec![(name.clone(), deploys)]

@@ -22,7 +22,7 @@ pub(super) const WORD: Keyword<Condition> = Keyword {
         ArgumentSyntax::required("job", ArgumentType::Job, "the job"),
         ArgumentSyntax::optional(
             "status",
-            ArgumentType::Choice(&[SUCCESSFUL, FAILED]),
+            ArgumentType::Choice(&["successful", "failed"]),
             "how it ended; default: `\"successful\"`",
         ),
     ],
@@ -30,22 +30,19 @@ pub(super) const WORD: Keyword<Condition> = Keyword {
     build: |args| {
         Condition::Deployment(DeploymentProbe {
             job: args.text("job"),
-            status: args.opt_text("status").unwrap_or(SUCCESSFUL.to_owned()),
+            status: args
+                .opt_text("status")
+                .map_or(DeploymentStatus::Successful, DeploymentStatus::from),
         })
     },
 };
-
-/// All instances became healthy.
-const SUCCESSFUL: &str = "successful";
-/// Not all instances became healthy. The job may have been reverted or not.
-const FAILED: &str = "failed";
 
 /// The latest deployment of a job's current version has ended.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct DeploymentProbe {
     pub job: String,
-    /// The status with which it ended: `successful` or `failed`.
-    pub status: String,
+    /// How it ended. After a failure, the job may have been reverted or not.
+    pub status: DeploymentStatus,
 }
 
 impl fmt::Display for DeploymentProbe {
@@ -79,7 +76,11 @@ impl Probe for DeploymentProbe {
 
 /// Checks that the deployment of the job's current version ended with this status. If it ended with another
 /// one, the condition can never become true.
-pub(crate) async fn look(agents: &AgentDirectory, job: &str, wanted: &str) -> PollOutcome<String> {
+pub(crate) async fn look(
+    agents: &AgentDirectory,
+    job: &str,
+    wanted: &DeploymentStatus,
+) -> PollOutcome<String> {
     let registered = answer!(agents.ask(|api| async move { api.job(job).await }).await);
     let latest = agents.ask(|api| async move { api.latest_deployment(job).await });
     let Some(deployment) = answer!(latest.await) else {
@@ -96,9 +97,9 @@ pub(crate) async fn look(agents: &AgentDirectory, job: &str, wanted: &str) -> Po
 }
 
 /// Checks that this deployment ended with the wanted status.
-pub(crate) fn judge(deployment: &Deployment, wanted: &str) -> PollOutcome<String> {
+pub(crate) fn judge(deployment: &Deployment, wanted: &DeploymentStatus) -> PollOutcome<String> {
     let seen = in_words(deployment);
-    if deployment.status.as_str() == wanted {
+    if deployment.status == *wanted {
         return PollOutcome::Done(seen);
     }
     if deployment.status.is_terminal() {

@@ -1,13 +1,14 @@
 //! Records the groups of which a scenario has expected that they do not run. `expect "settled"` accepts their wait.
 
 use rehearse_nomad::client::Api;
+use rehearse_nomad::client::types::DeploymentStatus;
 
 use super::expect::When;
 use super::{ApiCallStep, Expect, Step, StepContext};
 use crate::job::JobName;
 use crate::probe::{
     AllocationsProbe, CompletedProbe, Condition, DeploymentProbe, RegisteredProbe,
-    SameAllocationsProbe, ServiceProbe, deployment,
+    SameAllocationsProbe, ServiceProbe,
 };
 
 /// The fields and values with which Nomad's API says that an allocation waits for a node.
@@ -125,7 +126,9 @@ fn exact_count(that: &Condition) -> Option<usize> {
 /// Returns whether a condition says that its job works.
 fn needs_allocation(that: &Condition) -> bool {
     match that {
-        Condition::Deployment(DeploymentProbe { status, .. }) => status != deployment::FAILED,
+        Condition::Deployment(DeploymentProbe { status, .. }) => {
+            *status != DeploymentStatus::Failed
+        }
         Condition::Service(ServiceProbe { instances, .. })
         | Condition::Registered(RegisteredProbe { instances, .. }) => *instances > 0,
         _ => exact_count(that) > Some(0),

@@ -90,7 +90,7 @@ pub(crate) async fn look(
     context: &StepContext<'_>,
     agents: &AgentDirectory,
     job: &str,
-    wanted: &str,
+    wanted: &DeploymentStatus,
 ) -> PollOutcome<String> {
     let latest = deployment::look(agents, job, wanted).await;
     let key = (context.region_of_agents(), context.job_name(job));

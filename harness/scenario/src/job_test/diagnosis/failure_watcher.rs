@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use rehearse_nomad::client::types::ClientStatus;
+use rehearse_nomad::client::types::{ClientStatus, DeploymentStatus};
 use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::poll;
 use rehearse_nomad::timeline::{TimelineEventKind, millis};
@@ -399,7 +399,7 @@ fn waits_for_jobs(step: &Step, context: &StepContext<'_>) -> bool {
     match step {
         Step::Expect(_) => match step.awaited() {
             Some(Condition::Deployment(DeploymentProbe { status, .. })) => {
-                is_before_faults && status != crate::probe::deployment::FAILED
+                is_before_faults && *status != DeploymentStatus::Failed
             }
             Some(Condition::OwnJob(_)) => is_before_faults,
             Some(Condition::Drained(_)) => true,
