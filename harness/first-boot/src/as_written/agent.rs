@@ -6,9 +6,7 @@ use std::sync::Arc;
 use rehearse_hcl::source::Site;
 use rehearse_hcl::value::Value;
 use rehearse_nomad::finding::{self, RunFinding};
-use rehearse_plan::aws::{
-    AgentConfigEntry, PlannedMachine, TextOrigins, UnparsedAgentFile, cloud_config,
-};
+use rehearse_plan::aws::{AgentConfigEntry, PlannedMachine, TextOrigins, UnparsedAgentFile};
 use rehearse_shell::ScriptWords;
 
 use super::FinishedBoot;
@@ -77,12 +75,9 @@ fn start_of(agent: &BootedAgent) -> Result<Start, RunFinding> {
         .filter(|_| !matches!(why, NoStart::Refused(..) | NoStart::WithoutEffect(_)));
     let finding = match (why, last_line) {
         (why @ NoStart::Unknown(_), _) => return Err(not_started(agent, why)),
-        (_, Some((number, line))) => boot.marking_stop(early_stop(
-            machine,
-            &ran.first,
-            line,
-            &lines.at(*number, line),
-        )),
+        (_, Some((number, line))) => {
+            boot.marking_stop(early_stop(machine, boot, line, &lines.at(*number, line)))
+        }
         (why, None) => not_started(agent, why),
     };
     let doubt = doubt_with(if is_forgotten {
@@ -177,16 +172,16 @@ pub(super) fn with_inner_line(
 
 fn early_stop(
     machine: &PlannedMachine,
-    run: &ScriptRun,
+    boot: &FinishedBoot,
     command: &str,
     place: &Site,
 ) -> RunFinding {
     let name = &machine.name;
     let text = format!("the user data of `{name}` stops before it starts Nomad");
-    match cloud_config::refusal_in(command) {
+    match boot.refusal() {
         Some(why) => problem(machine, format!("{text}: {why}"), place),
         None => problem(machine, format!("{text}, at `{command}`"), place)
-            .followed_by(last_words(run, command)),
+            .followed_by(last_words(&boot.ran.first, command)),
     }
 }
 
@@ -289,12 +284,8 @@ fn first_failure(boot: &FinishedBoot, lines: &UserDataLines) -> Option<(String, 
             lines.like(&format!("{command} {message}")),
         ));
     }
-    let is_explained = run
-        .line
-        .iter()
-        .any(|(_, line)| cloud_config::refusal_in(line).is_some());
     if let Some(error) = disk.noted("cloud-init-errors").lines().next()
-        && !is_explained
+        && boot.refusal().is_none()
     {
         return Some((format!("cloud-init: {error}"), lines.like(error)));
     }

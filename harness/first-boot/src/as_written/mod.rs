@@ -85,6 +85,12 @@ impl FinishedBoot {
         &self.ran.disk
     }
 
+    /// If it has stopped at a list of commands that cloud-init rejects, returns why.
+    fn refusal(&self) -> Option<String> {
+        let (_, command) = self.ran.first.line.as_ref()?;
+        self.steps.iter().find_map(|step| step.refusal_at(command))
+    }
+
     /// Returns whether the agent has all the settings that it has on AWS, unless an image that is not known adds some.
     pub(crate) fn has_all_settings(&self) -> bool {
         let has_started = self.ran.is_well() || crate::starts_agent(&self.ran);

@@ -56,10 +56,14 @@ pub struct RefusedList {
 }
 
 impl RefusedList {
+    /// Returns what its command prints.
+    pub(super) fn message(&self) -> String {
+        format!("cloud-init does not run {self}")
+    }
+
     /// Returns the command that fails in its place.
     pub(super) fn command(&self) -> String {
-        let message = shell_quote(&format!("{REFUSAL}{self}"));
-        format!("echo {message} >&2; exit 1")
+        format!("echo {} >&2; exit 1", shell_quote(&self.message()))
     }
 }
 
@@ -350,16 +354,6 @@ pub(crate) fn shell_quote(word: &str) -> String {
 pub(super) fn install_command(packages: &[String]) -> String {
     let names = packages.iter().map(|name| shell_quote(name));
     format!("apt-get install -y {}", joined(names, " "))
-}
-
-const REFUSAL: &str = "cloud-init does not run ";
-
-/// Returns the message of a command that stands for a list that cloud-init rejects.
-pub fn refusal_in(command: &str) -> Option<String> {
-    let message = shlex::split(command.strip_prefix("echo ")?)?
-        .into_iter()
-        .next()?;
-    message.starts_with(REFUSAL).then_some(message)
 }
 
 impl CloudConfig {

@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 
+use super::cloud_config::RefusedList;
 use super::parts::{Folder, ParsedPart, UserDataPart, join_commands, parse_parts};
 
 /// A script that cloud-init runs.
@@ -14,6 +15,8 @@ pub struct CloudInitScript {
     pub text: String,
     /// For each line of the script, the line of the user data, from 1; 0 if it does not come from there.
     pub lines: Vec<usize>,
+    /// The lists that cloud-init rejects. A command of the script fails in place of each.
+    refused: Vec<RefusedList>,
 }
 
 /// Returns what cloud-init runs, in its order.
@@ -56,6 +59,7 @@ fn configured_steps(user_data: &str) -> [CloudInitScript; 6] {
             step.lines.extend(lines.iter().map(|line| line + first));
             if let Some(list) = config.refused.iter().find(|list| list.key == step.name) {
                 step.add(&list.command(), list.line + first);
+                step.refused.push(list.clone());
             }
         }
         for file in &config.files {
@@ -87,6 +91,7 @@ fn unchanged_step(part: &ParsedPart, text: &str) -> CloudInitScript {
         name: part.name.clone(),
         text: text.to_owned(),
         lines: lines.map(|line| line + part.first_line).collect(),
+        refused: Vec::new(),
     }
 }
 
@@ -97,7 +102,14 @@ impl CloudInitScript {
             name: name.to_owned(),
             text: "#!/bin/sh\n".to_owned(),
             lines: vec![0],
+            refused: Vec::new(),
         }
+    }
+
+    /// If one of its commands stands for a list that cloud-init rejects, returns why.
+    pub fn refusal_at(&self, command: &str) -> Option<String> {
+        let list = self.refused.iter().find(|list| list.command() == command)?;
+        Some(list.message())
     }
 
     fn has_commands(&self) -> bool {
@@ -125,6 +137,9 @@ mod tests {
     fn a_list_that_cloud_init_refuses_fails_at_its_wrong_entry() {
         let steps = steps("#cloud-config\nruncmd:\n  - echo a\n  - echo UI: 4646\n");
         assert_eq!(steps[0].lines.last(), Some(&4));
+        let last = steps[0].text.lines().last().unwrap();
+        assert!(steps[0].refusal_at(last).unwrap().contains("a map is not"));
+        assert_eq!(steps[0].refusal_at("echo a"), None);
     }
 
     #[test]
