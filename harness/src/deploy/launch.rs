@@ -237,7 +237,7 @@ pub(super) async fn fitted(
         let tools = site.target.record().tools.as_ref();
         offer.own_image = tools.map(|tools| tools.image.clone());
     } else {
-        offer.no_containers = site.target.record().no_containers.clone();
+        offer.no_containers = site.target.record().no_containers.clone().map(String::from);
     }
     if super::artifacts::are_all_tracked(user_job, site.target) {
         offer.no_downloads = false;

@@ -62,9 +62,8 @@ pub async fn test_network(
         (Some(end), _) => {
             DoctorFinding::fail("docker-proxy", end).cost("jobs with containers cannot run")
         }
-        (None, Some(why)) => {
-            DoctorFinding::warn("docker-proxy", why).cost("jobs with containers cannot run")
-        }
+        (None, Some(why)) => DoctorFinding::warn("docker-proxy", why.to_string())
+            .cost("jobs with containers cannot run"),
         (None, None) => DoctorFinding::ok(
             "docker-proxy",
             "it runs, and reaches the engine for the driver `docker`",

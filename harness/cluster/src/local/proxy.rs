@@ -15,7 +15,7 @@ use rehearse_tools::docker::{CLIENT_DIR, CLIENTS_DIR, ENGINE_VERSION, SOCKET};
 use semver::Version;
 
 use super::LocalCluster;
-use super::folder::{AgentRecord, ClusterRecord};
+use super::folder::{AgentRecord, ClusterRecord, NoContainers};
 use super::plan::{Common, runs_tasks};
 use super::tool::last_lines;
 use crate::docker::{AgentRuntime, ContainerPlan, ContainerState, DockerError, VolumePlan, labels};
@@ -27,15 +27,12 @@ const ROOT_ONLY: std::ops::RangeInclusive<Version> = Version::new(1, 7, 0)..=Ver
 /// The prefix length of the smallest range for tasks, which has 16 addresses.
 const TASK_PREFIX_MAX: u8 = 28;
 
-/// Begins [`ClusterRecord::no_containers`] if the cause is a failure, and not the kind of cluster.
-const REFUSED: &str = "the engine has rejected the Docker proxy: ";
-
 /// Returns the value of [`ClusterRecord::no_containers`] for a proxy that could not be started.
-pub(super) fn refusal(error: &DockerError) -> String {
-    format!(
-        "{REFUSED}{} (if the daemon's socket has another path on its own host, set {DOCKER_SOCKET})",
+pub(super) fn refusal(error: &DockerError) -> NoContainers {
+    NoContainers::ProxyRefused(format!(
+        "{} (if the daemon's socket has another path on its own host, set {DOCKER_SOCKET})",
         error.source
-    )
+    ))
 }
 
 /// Returns the path of a client's socket.
@@ -180,7 +177,8 @@ impl LocalCluster {
 
     pub(super) async fn proxy_failure(&self) -> Option<String> {
         match &self.record.no_containers {
-            Some(why) => why.starts_with(REFUSED).then(|| why.clone()),
+            Some(why @ NoContainers::ProxyRefused(_)) => Some(why.to_string()),
+            Some(NoContainers::Unsupported(_)) => None,
             None => self.end_of_proxy().await,
         }
     }

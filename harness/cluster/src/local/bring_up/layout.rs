@@ -19,7 +19,7 @@ use crate::docker::{
 };
 use crate::engine::{AgentProgram, License, UpgradeProgram};
 use crate::local::as_written::OwnAgent;
-use crate::local::folder::{AgentRecord, ClusterRecord, StartPhase, ToolImage};
+use crate::local::folder::{AgentRecord, ClusterRecord, NoContainers, StartPhase, ToolImage};
 use crate::local::tool::ToolError;
 use crate::local::{plan, proxy};
 
@@ -246,7 +246,8 @@ impl Attempt<'_> {
             engine: main.info.clone(),
             version: main.version.clone(),
             next: extras.next,
-            no_containers: proxy::obstacle(self.docker.as_ref(), programs, extras.tools.is_some()),
+            no_containers: proxy::obstacle(self.docker.as_ref(), programs, extras.tools.is_some())
+                .map(NoContainers::Unsupported),
             tools: extras.tools,
             mocks: self.companions.unwanted.clone(),
             docker: facts.id.clone(),

@@ -13,7 +13,7 @@ use super::{Attempt, UpError};
 use crate::docker::{ContainerPlan, DockerErrorKind, labels};
 use crate::engine::License;
 use crate::local::as_written::OwnAgent;
-use crate::local::folder::{AgentRecord, ClusterRecord, StartPhase};
+use crate::local::folder::{AgentRecord, ClusterRecord, NoContainers, StartPhase};
 use crate::local::{ClusterRoute, LocalCluster, hold, order, plan, proxy, responder};
 use crate::progress::ProgressEvent;
 
@@ -125,7 +125,7 @@ impl Attempt<'_> {
 
     /// Starts the proxy that clients use in place of a Docker engine. If that fails, the cluster works without the
     /// driver `docker`, and the reason is returned.
-    async fn offer_containers(&self, record: &ClusterRecord) -> Option<String> {
+    async fn offer_containers(&self, record: &ClusterRecord) -> Option<NoContainers> {
         let plan = proxy::container(self.common, record, self.docker.socket())?;
         if record.engine.simulated {
             // Simulated clients need the proxy only for tasks. So start it during the election, when the machine is

@@ -20,6 +20,7 @@
 
 mod error;
 mod lock;
+mod no_containers;
 mod record;
 mod secrets;
 
@@ -42,6 +43,7 @@ use crate::process;
 pub use self::error::ClusterFolderError;
 pub(super) use self::error::disk;
 pub use self::lock::ClusterLock;
+pub use self::no_containers::NoContainers;
 pub(super) use self::record::owner_lives;
 pub use self::record::{AgentRecord, ClusterRecord, StartPhase, ToolImage};
 pub use self::secrets::CliFiles;

@@ -9,6 +9,7 @@ use rehearse_nomad::target::{AgentInfo, EngineInfo};
 use semver::Version;
 use serde::{Deserialize, Serialize};
 
+use super::NoContainers;
 use crate::docker::{ContainerPlan, Labels, labels};
 use crate::engine::{AGENT_USER, BUILT_IN, UpgradeProgram};
 
@@ -120,7 +121,7 @@ pub struct ClusterRecord {
     pub tools: Option<ToolImage>,
     /// Why clients cannot run containers on this engine; `None` if they can.
     #[serde(default = "no_containers_by_default")]
-    pub no_containers: Option<String>,
+    pub no_containers: Option<NoContainers>,
     /// What the user has chosen to mock for the jobs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub mocks: Vec<Product>,
@@ -135,9 +136,10 @@ pub struct ClusterRecord {
     pub agents: Vec<AgentRecord>,
 }
 
-/// The value for clusters of earlier versions, which have no such entry.
-fn no_containers_by_default() -> Option<String> {
-    Some("this cluster was created by an earlier version of rehearse".to_owned())
+/// The value for a stored record without this entry.
+fn no_containers_by_default() -> Option<NoContainers> {
+    let why = "this cluster was created by an earlier version of rehearse";
+    Some(NoContainers::Unsupported(why.to_owned()))
 }
 
 impl ClusterRecord {
