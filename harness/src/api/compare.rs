@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use rehearse_nomad::exit::Exit;
-use rehearse_scenario::compare::{ComparisonOutcome, ComparisonSide, Gate, Tolerances};
+use rehearse_scenario::compare::{Comparison, ComparisonSide, Gate, Tolerances};
 use rehearse_scenario::report::Report;
 
 use super::test_host::print;
@@ -51,7 +51,7 @@ pub fn compare(
     gate: Gate,
 ) -> Result<(), Failure> {
     let sides = [first.into().read()?, second.into().read()?];
-    let outcome = ComparisonOutcome::of(&sides, &Tolerances::default(), gate);
+    let outcome = Comparison::of(&sides, &Tolerances::default(), gate);
     let text = outcome.to_text();
     if outcome.exit() != Exit::Passed {
         return Err(Failure::not_passed(outcome.exit(), text));

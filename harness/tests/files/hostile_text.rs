@@ -6,7 +6,7 @@ use std::process::Command;
 
 use rehearse_nomad::finding::RunFindingKind;
 use rehearse_nomad::timeline::Timeline;
-use rehearse_scenario::compare::{self, ComparisonSide, Tolerances};
+use rehearse_scenario::compare::{Comparison, ComparisonSide, Gate, Tolerances};
 use rehearse_scenario::report::{self, Report};
 use serde_json::Value;
 
@@ -164,10 +164,10 @@ fn comparisons_escape_hostile_text() {
         std::fs::write(folder.join("result.json"), report::to_json(&report)).unwrap();
         ComparisonSide::read(&folder).unwrap()
     });
-    let comparison = compare::compare(&sides, &Tolerances::default());
-    assert_harmless_lines("compare", &compare::to_text(&comparison));
-    assert_harmless_markdown("compare", &compare::to_markdown(&comparison));
-    assert_harmless_markup("compare", &compare::to_html(&comparison));
+    let comparison = Comparison::of(&sides, &Tolerances::default(), Gate::All);
+    assert_harmless_lines("compare", &comparison.to_text());
+    assert_harmless_markdown("compare", &comparison.to_markdown());
+    assert_harmless_markup("compare", &comparison.to_html());
 }
 
 /// Runs the command in a folder. Returns standard output and standard error.

@@ -11,7 +11,7 @@ use rehearse_hcl::duration;
 use rehearse_plan::aws::{AwsCluster, MergedAgentConfig};
 use rehearse_plan::job_check::{self, CheckOptions};
 use rehearse_plan::lint;
-use rehearse_scenario::compare::{ComparisonSide, Tolerances, compare};
+use rehearse_scenario::compare::{Comparison, ComparisonSide, Gate, Tolerances};
 use rehearse_scenario::scenario;
 use rehearse_terraform::VariableInputs;
 
@@ -126,11 +126,8 @@ fn read_agent_configuration(text: &str, folder: &Path) {
 fn read_report(text: &str, folder: &Path) {
     write(folder, "result.json", text);
     if let Ok(side) = ComparisonSide::read(folder) {
-        let other = side.clone();
-        drop(rehearse_scenario::compare::to_text(&compare(
-            &[side, other],
-            &Tolerances::default(),
-        )));
+        let sides = [side.clone(), side];
+        drop(Comparison::of(&sides, &Tolerances::default(), Gate::All).to_text());
     }
 }
 

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::path::{Component, Path, PathBuf};
 
-use super::outcome::{Area, ComparisonOutcome, Kind, Row};
+use super::outcome::{Area, Comparison, Kind, Row};
 use super::runs::ScenarioRow;
 use super::table::is_conclusive;
 use super::verdict::Gate;
@@ -43,7 +43,7 @@ fn agreement(row: &ScenarioRow) -> Agreement {
     }
 }
 
-impl ComparisonOutcome {
+impl Comparison {
     /// Returns the first line: the verdict and the answer.
     pub(super) fn headline(&self) -> String {
         format!("{}: {}", self.verdict(), self.answer())

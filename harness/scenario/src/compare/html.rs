@@ -2,14 +2,14 @@
 
 use rehearse_nomad::escape::html as escaped;
 
-use super::outcome::{ComparisonOutcome, Kind, Row};
+use super::outcome::{Comparison, Kind, Row};
 use super::table::{Cell, Mark, TableRow};
 use crate::plural::counted;
 use crate::report::html::tables::{self, enclosed, folded, list, section};
 use crate::report::html::{escaped_with_code, page};
 use crate::report::scheduler::link_to;
 
-impl ComparisonOutcome {
+impl Comparison {
     /// Returns the page.
     pub fn to_html(&self) -> String {
         let verdict = self.verdict();

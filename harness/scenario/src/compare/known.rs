@@ -1,6 +1,6 @@
 //! The known difference between the simulator and Nomad: the simulator's deployments are faster.
 
-use super::outcome::{ComparisonOutcome, Note};
+use super::outcome::{Comparison, Note};
 use super::runs::MeasureRow;
 use super::tolerance::{Tolerance, Tolerances};
 
@@ -57,7 +57,7 @@ pub(super) fn widened(
 
 /// Returns whether a value was compared, and is only within the default tolerance because of the known
 /// difference. With a stricter tolerance of the user, it can still be drift.
-pub(super) fn explains(outcome: &ComparisonOutcome, row: &MeasureRow, side: usize) -> bool {
+pub(super) fn explains(outcome: &Comparison, row: &MeasureRow, side: usize) -> bool {
     let (Some(here), Some(there), Some(_)) = (row.values[0], row.values[side], row.ratios[side])
     else {
         return false;

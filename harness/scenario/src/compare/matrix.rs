@@ -7,7 +7,7 @@ use rehearse_nomad::escape::{self, html as escaped};
 use rehearse_nomad::finding::RunFindingKind;
 use serde::Serialize;
 
-use super::{ComparisonOutcome, ComparisonSide, Gate, Tolerances};
+use super::{Comparison, ComparisonSide, Gate, Tolerances};
 use crate::files::PAGE;
 use crate::report::html::{escaped_with_code, page, tables};
 use crate::report::text::details_of_cause;
@@ -24,7 +24,7 @@ pub struct CellReport {
 pub struct MatrixReport {
     pub verdict: Verdict,
     cells: Vec<CellReport>,
-    comparison: Option<ComparisonOutcome>,
+    comparison: Option<Comparison>,
 }
 
 /// A line of the table: its title, and the run of each cell.
@@ -64,7 +64,7 @@ impl MatrixReport {
         Self {
             verdict: Verdict::combine(cells.iter().map(CellReport::verdict)),
             comparison: (sides.len() > 1)
-                .then(|| ComparisonOutcome::of(sides, &Tolerances::default(), Gate::All)),
+                .then(|| Comparison::of(sides, &Tolerances::default(), Gate::All)),
             cells,
         }
     }

@@ -10,7 +10,7 @@
 //! compared is listed.
 //!
 //! `configured/cluster.rs` reads a side into one map, and `judge.rs` beside it judges each setting. `outcome.rs` has
-//! the rows, `verdict.rs` decides, and `released.rs` writes the JSON. `rehearse_nomad::setting` has a setting's name,
+//! the rows, `verdict.rs` decides, and `json.rs` writes the JSON. `rehearse_nomad::setting` has a setting's name,
 //! what is stored of it, and what is expected to differ.
 
 mod answer;
@@ -20,12 +20,12 @@ mod configured;
 mod defaults;
 pub mod drifts;
 mod html;
+mod json;
 mod known;
 mod last_results;
 pub mod matrix;
 mod order;
 mod outcome;
-mod released;
 pub mod runs;
 mod side;
 mod soaks;
@@ -35,65 +35,12 @@ mod tolerance;
 mod verdict;
 mod windows;
 
-use std::fmt;
-
-use serde::{Deserialize, Serialize};
-
 pub use configured::TimerRow;
 pub use last_results::LastResults;
-pub use outcome::ComparisonOutcome;
-pub use released::{to_detailed_text, to_html, to_markdown, to_text};
-pub use runs::{Comparison, compare};
+pub use outcome::Comparison;
 pub use side::{ComparisonSide, SideError};
 pub use tolerance::{Tolerance, ToleranceError, Tolerances};
 pub use verdict::Gate;
-
-/// A difference between two sides.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Drift {
-    /// The kind of difference: `verdict`, `order`, `measure`, `configuration` or `timers`.
-    pub area: String,
-    /// What differs, e.g. `leader-failover: leaderless_ms`.
-    pub of: String,
-    /// The numbers of the two sides, starting at 0.
-    pub sides: (usize, usize),
-    /// A description of the first side's value.
-    pub here: String,
-    /// A description of the other side's value.
-    pub there: String,
-    /// The size of the difference or the tolerance, if that is useful.
-    #[serde(skip_serializing_if = "Option::is_none", default)]
-    pub beyond: Option<String>,
-    /// The position in a file, e.g. `terraform/server.tf:31`, if there is one.
-    #[serde(skip_serializing_if = "Option::is_none", default)]
-    pub place: Option<String>,
-}
-
-impl fmt::Display for Drift {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "{}: {} on one side, {} on the other",
-            self.of, self.here, self.there
-        )?;
-        if let Some(beyond) = &self.beyond {
-            write!(f, ": {beyond}")?;
-        }
-        if let Some(place) = &self.place {
-            write!(f, " ({place})")?;
-        }
-        Ok(())
-    }
-}
-
-/// Something that could not be compared.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct NotCompared {
-    /// What it is, e.g. `leader-failover: leaderless_ms`.
-    pub of: String,
-    /// The reason.
-    pub why: String,
-}
 
 #[cfg(test)]
 mod recorded;

@@ -1,5 +1,7 @@
 //! The result of a comparison, as typed rows. The verdict and all outputs are made from them.
 
+use serde::Serialize;
+
 use super::configured::TimerRow;
 use super::runs::{ScenarioRow, SideReport};
 use super::side::InventoryOrigin;
@@ -8,7 +10,7 @@ use super::verdict::Gate;
 
 /// The result of comparing the runs and settings of several sides.
 #[derive(Clone, Debug, Default)]
-pub struct ComparisonOutcome {
+pub struct Comparison {
     pub(crate) sides: Vec<SideReport>,
     /// For the sides that have an inventory file.
     pub(super) inventories: Vec<InventoryOrigin>,
@@ -28,7 +30,8 @@ pub struct ComparisonOutcome {
     pub(super) tolerances: Vec<String>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "kebab-case")]
 pub(super) enum Kind {
     Drift,
     /// A difference that a tolerance accepts.
@@ -51,7 +54,8 @@ pub(super) enum Kind {
     LeftOut,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "kebab-case")]
 pub(super) enum Area {
     Verdict,
     Order,
@@ -98,10 +102,7 @@ impl Note {
 
 impl std::fmt::Display for Note {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        if !self.title.is_empty() {
-            write!(f, "{}: ", self.title)?;
-        }
-        f.write_str(&self.text)
+        write!(f, "{}: {}", self.title, self.text)
     }
 }
 
@@ -156,7 +157,7 @@ impl Row {
     }
 }
 
-impl ComparisonOutcome {
+impl Comparison {
     pub(super) fn all(&self, kind: Kind) -> impl Iterator<Item = &Row> {
         self.rows.iter().filter(move |row| row.kind == kind)
     }
@@ -182,12 +183,10 @@ impl ComparisonOutcome {
             .then(|| Note::new("GATE", "Only the verdicts count, and no other drift."));
         let outliers = self
             .all(Kind::Outlier)
-            .map(|row| Note::new(OUTLIER, self.describe(row)));
+            .map(|row| Note::new("OUTLIER", self.describe(row)));
         gate.into_iter()
             .chain(self.notes.clone())
             .chain(outliers)
             .collect()
     }
 }
-
-pub(super) const OUTLIER: &str = "OUTLIER";

@@ -7,7 +7,8 @@ use std::collections::BTreeMap;
 use rehearse_nomad::timeline::ReportedAgentState;
 
 use super::side::Run;
-use super::{Comparison, ComparisonSide, Tolerances, compare, to_text};
+use super::tests::compare;
+use super::{Comparison, ComparisonSide, Tolerances};
 use crate::report::Verdict;
 
 fn sides(prefix: &str) -> Vec<ComparisonSide> {
@@ -43,7 +44,7 @@ fn compared(here: &ComparisonSide, there: &ComparisonSide) -> Comparison {
 }
 
 fn has_drift(comparison: &Comparison, of: &str) -> bool {
-    comparison.drifts.iter().any(|drift| drift.of == of)
+    comparison.drifts().iter().any(|drift| drift.of == of)
 }
 
 #[test]
@@ -54,7 +55,7 @@ fn equal_runs_do_not_drift() {
     for here in &all {
         for there in &all {
             let comparison = compared(here, there);
-            assert_eq!(comparison.exit_code(), 0, "{}", to_text(&comparison));
+            assert_eq!(comparison.exit() as u8, 0, "{}", comparison.to_text());
         }
     }
 }
@@ -66,7 +67,7 @@ fn a_slower_election_is_found_in_the_settings_and_in_the_times() {
     for here in &quiet {
         for there in &slow {
             let comparison = compared(here, there);
-            let text = to_text(&comparison);
+            let text = comparison.to_text();
             assert!(
                 has_drift(&comparison, "server.raft_multiplier of server-1..3"),
                 "{text}"
@@ -75,7 +76,7 @@ fn a_slower_election_is_found_in_the_settings_and_in_the_times() {
         }
     }
     let comparison = compared(&repeated(&quiet), &repeated(&slow));
-    assert!(has_drift(&comparison, ELECTION), "{}", to_text(&comparison));
+    assert!(has_drift(&comparison, ELECTION), "{}", comparison.to_text());
 }
 
 #[test]
@@ -101,7 +102,7 @@ fn a_lost_leader_is_drift_unless_the_machine_was_busy() {
         let comparison = compared(&stable, &side);
         assert_eq!(has_drift(&comparison, ORDER), !was_busy, "{}", side.name);
         assert_eq!(
-            to_text(&comparison).contains(&format!("unsure: {ORDER}")),
+            comparison.to_text().contains(&format!("unsure: {ORDER}")),
             was_busy,
             "{}",
             side.name

@@ -2,51 +2,21 @@
 
 use std::collections::BTreeSet;
 
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use super::chance::{self, Samples};
-use super::configured::TimerRow;
-use super::outcome::{Area, ComparisonOutcome, Kind, Note, Row};
+use super::outcome::{Area, Comparison, Kind, Note, Row};
 use super::side::{
     ComparisonSide, InventoryOrigin, Run, combined_verdict, is_live, median, was_busy,
 };
 use super::table::is_conclusive;
 use super::tolerance::{Tolerance, Tolerances};
 use super::verdict::Gate;
-use super::{Drift, NotCompared, known, order, soaks};
+use super::{known, order, soaks};
 use crate::report::Verdict;
 use crate::report::text::format_number;
 
-/// The version of the format of `compare.json`. It is increased when a field is removed or changes its
-/// meaning.
-pub const SCHEMA: u32 = 1;
-
-/// The result of a comparison.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Comparison {
-    /// See [`SCHEMA`].
-    pub schema: u32,
-    /// The sides. All are compared with the first one.
-    pub sides: Vec<SideReport>,
-    /// The scenarios, with their values for each side.
-    pub scenarios: Vec<ScenarioRow>,
-    /// Differences that are larger than tolerated.
-    pub drifts: Vec<Drift>,
-    /// What was not compared, with the reasons.
-    pub not_compared: Vec<NotCompared>,
-    /// Warnings that are important for any conclusion.
-    pub warnings: Vec<String>,
-    /// The number of values of the runs that were compared.
-    pub compared: usize,
-    /// The number of settings of the agents that were compared, including the times that follow from them.
-    #[serde(default)]
-    pub settings: usize,
-    /// The times that follow from the timers of each side.
-    #[serde(skip_serializing_if = "Vec::is_empty", default)]
-    pub timers: Vec<TimerRow>,
-}
-
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct SideReport {
     /// Its path.
     pub name: String,
@@ -59,7 +29,7 @@ pub struct SideReport {
 }
 
 /// The results of a scenario on all sides.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct ScenarioRow {
     /// Its name.
     pub scenario: String,
@@ -70,28 +40,13 @@ pub struct ScenarioRow {
 }
 
 /// A measurement on all sides.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct MeasureRow {
     pub name: String,
     /// Its value on each side.
     pub values: Vec<Option<f64>>,
     /// The ratio of each side's value to that of the first side, if they were compared.
     pub ratios: Vec<Option<f64>>,
-}
-
-impl Comparison {
-    /// Returns the exit code of `rehearse compare`.
-    pub fn exit_code(&self) -> u8 {
-        ComparisonOutcome::from(self).exit() as u8
-    }
-}
-
-/// Compares each side with the first one.
-///
-/// # Panics
-/// If there is no side.
-pub fn compare(sides: &[ComparisonSide], tolerances: &Tolerances) -> Comparison {
-    Comparison::from(&ComparisonOutcome::of(sides, tolerances, Gate::All))
 }
 
 fn side_report(side: &ComparisonSide) -> SideReport {
@@ -117,7 +72,7 @@ fn inventory_origins(sides: &[ComparisonSide]) -> Vec<InventoryOrigin> {
     origins
 }
 
-impl ComparisonOutcome {
+impl Comparison {
     /// Compares each side with the first one.
     ///
     /// # Panics

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 
-use super::outcome::ComparisonOutcome;
+use super::outcome::Comparison;
 use super::side::{ComparisonSide, Run};
 use super::table::is_conclusive;
 use crate::plural::counted;
@@ -155,7 +155,7 @@ impl BrokenRule {
     }
 }
 
-impl ComparisonOutcome {
+impl Comparison {
     /// Returns the beginning of the answer, if there is a soak.
     pub(super) fn about_soaks(&self) -> Option<String> {
         let broken = self.broken_rules.as_ref()?;

@@ -2,7 +2,7 @@
 
 use super::configured::TimerRow;
 use super::known;
-use super::outcome::{Area, ComparisonOutcome, Kind, Row};
+use super::outcome::{Area, Comparison, Kind, Row};
 use super::runs::{MeasureRow, ScenarioRow};
 use crate::report::Verdict;
 use crate::report::text::format_number;
@@ -61,7 +61,7 @@ pub(super) fn is_conclusive(verdict: Option<Verdict>) -> bool {
     matches!(verdict, Some(Verdict::Passed | Verdict::Failed))
 }
 
-impl ComparisonOutcome {
+impl Comparison {
     /// Returns the rows of all scenarios.
     pub(super) fn result_rows(&self) -> Vec<TableRow> {
         let mut rows = Vec::new();

@@ -36,6 +36,10 @@ pub(super) fn side(reports: &[impl serde::Serialize]) -> ComparisonSide {
     ComparisonSide::read(&path).expect("a side")
 }
 
+pub(super) fn compare(sides: &[ComparisonSide], tolerances: &Tolerances) -> Comparison {
+    Comparison::of(sides, tolerances, Gate::All)
+}
+
 pub(super) fn compared(one: &[Report], other: &[Report]) -> Comparison {
     compare(&named([one, other]), &Tolerances::default())
 }
@@ -67,31 +71,31 @@ fn measuring(name: &str, value: f64, simulated: bool) -> Report {
 }
 
 fn first_line(comparison: &Comparison) -> String {
-    to_text(comparison).lines().next().unwrap().to_owned()
+    comparison.to_text().lines().next().unwrap().to_owned()
 }
 
 pub(super) fn reason_not_compared(comparison: &Comparison, of: &str) -> String {
-    let found = comparison.not_compared.iter().find(|gap| gap.of == of);
-    found.map_or_else(String::new, |gap| gap.why.clone())
+    let found = comparison.undecided().into_iter().find(|gap| gap.of == of);
+    found.map_or_else(String::new, |gap| gap.why)
 }
 
 #[test]
 fn sides_that_agree_do_not_drift() {
     let comparison = compared(&[report("a", 2000.0)], &[report("a", 2600.0)]);
-    assert_eq!(comparison.drifts, []);
-    assert_eq!(comparison.exit_code(), 0);
+    assert_eq!(comparison.drifts(), []);
+    assert_eq!(comparison.exit() as u8, 0);
     assert!(
-        to_text(&comparison).contains("2600 (1.30 times)"),
+        comparison.to_text().contains("2600 (1.30 times)"),
         "{}",
-        to_text(&comparison)
+        comparison.to_text()
     );
 }
 
 #[test]
 fn a_measure_beyond_its_tolerance_is_drift() {
     let comparison = compared(&[report("a", 2000.0)], &[report("a", 9000.0)]);
-    assert_eq!(comparison.exit_code(), 40);
-    let text = to_text(&comparison);
+    assert_eq!(comparison.exit() as u8, 40);
+    let text = comparison.to_text();
     assert!(
         text.contains("drift: a: leaderless_ms: 2000 in `one`, 9000 in `two`: a factor of 4.5"),
         "{text}"
@@ -104,11 +108,14 @@ fn a_different_verdict_is_drift_unless_it_is_inconclusive() {
     failed.verdict = Verdict::Failed;
     failed.reason = Some("no leader".into());
     let comparison = compared(&[report("a", 2000.0)], &[failed.clone()]);
-    assert_eq!(comparison.exit_code(), 40);
-    assert!(comparison.drifts[0].there.contains("failed (no leader)"));
+    assert_eq!(comparison.exit() as u8, 40);
+    assert!(comparison.drifts()[0].there.contains("failed (no leader)"));
     failed.verdict = Verdict::Inconclusive;
     let comparison = compared(&[report("a", 2000.0)], &[failed]);
-    assert_eq!((comparison.drifts.len(), comparison.exit_code()), (0, 31));
+    assert_eq!(
+        (comparison.drifts().len(), comparison.exit() as u8),
+        (0, 31)
+    );
     assert!(reason_not_compared(&comparison, "a").contains("inconclusive in `two`"));
 }
 
@@ -117,9 +124,13 @@ fn a_different_order_of_steps_is_drift() {
     let mut other = report("a", 2000.0);
     other.steps[0].number = 2;
     let comparison = compared(&[report("a", 2000.0)], &[other]);
-    assert_eq!(comparison.drifts[0].area, "order");
-    assert_eq!(comparison.drifts[0].there, "step 2 passed");
-    assert!(to_markdown(&comparison).contains("| order of events |  | differs **drift** |"));
+    assert_eq!(comparison.drifts()[0].area, outcome::Area::Order);
+    assert_eq!(comparison.drifts()[0].there, "step 2 passed");
+    assert!(
+        comparison
+            .to_markdown()
+            .contains("| order of events |  | differs **drift** |")
+    );
 }
 
 #[test]
@@ -127,18 +138,18 @@ fn the_speed_of_an_emulated_run_is_never_compared_with_a_native_one() {
     let mut emulated = report("a", 90_000.0);
     emulated.agents[0].emulated = true;
     let comparison = compared(&[report("a", 2000.0)], &[emulated.clone()]);
-    assert_eq!(comparison.drifts, []);
+    assert_eq!(comparison.drifts(), []);
     assert!(reason_not_compared(&comparison, "a: leaderless_ms").contains("emulated"));
     assert!(
         comparison
-            .warnings
+            .warnings()
             .iter()
             .any(|label| label.starts_with("EMULATED"))
     );
     // Lost requests are compared even if a side was emulated.
     emulated.measures[1].value = 3.0;
     let comparison = compared(&[report("a", 2000.0)], &[emulated.clone()]);
-    assert_eq!(comparison.drifts.len(), 1);
+    assert_eq!(comparison.drifts().len(), 1);
     let both = compared(&[emulated.clone()], &[emulated]);
     assert!(reason_not_compared(&both, "a: leaderless_ms").is_empty());
 }
@@ -148,10 +159,10 @@ fn a_simulated_side_causes_a_warning() {
     let mut simulated = report("a", 2000.0);
     simulated.engine.simulated = true;
     let comparison = compared(&[report("a", 2000.0)], &[simulated]);
-    assert!(comparison.warnings[0].starts_with("SIMULATED: `two` ran"));
-    assert!(to_html(&comparison).contains("<strong>SIMULATED</strong>"));
+    assert!(comparison.warnings()[0].starts_with("SIMULATED: `two` ran"));
+    assert!(comparison.to_html().contains("<strong>SIMULATED</strong>"));
     assert_eq!(
-        compared(&[report("a", 1.0)], &[report("a", 1.0)]).warnings,
+        compared(&[report("a", 1.0)], &[report("a", 1.0)]).warnings(),
         Vec::<String>::new()
     );
 }
@@ -166,19 +177,27 @@ fn what_was_not_compared_is_listed() {
     assert!(
         reason_not_compared(&comparison, "a: writes_acknowledged").contains("duration of the run")
     );
-    assert!(to_detailed_text(&comparison).contains("not compared: only-here"));
-    assert!(!to_text(&comparison).contains("not compared: only-here"));
-    assert!(to_detailed_text(&comparison).contains("neither side has a timeline"));
+    assert!(
+        comparison
+            .to_detailed_text()
+            .contains("not compared: only-here")
+    );
+    assert!(!comparison.to_text().contains("not compared: only-here"));
+    assert!(
+        comparison
+            .to_detailed_text()
+            .contains("neither side has a timeline")
+    );
 }
 
 #[test]
 fn several_runs_count_by_their_median_and_their_worst_verdict() {
     let runs = [2000.0, 2100.0, 60_000.0].map(|ms| report("a", ms));
-    assert_eq!(compared(&runs, &[report("a", 2050.0)]).drifts, []);
+    assert_eq!(compared(&runs, &[report("a", 2050.0)]).drifts(), []);
     let mut failed = report("a", 2000.0);
     failed.verdict = Verdict::Failed;
     let runs = [report("a", 2000.0), failed];
-    assert_eq!(compared(&runs, &[report("a", 2000.0)]).exit_code(), 40);
+    assert_eq!(compared(&runs, &[report("a", 2000.0)]).exit() as u8, 40);
 }
 
 #[test]
@@ -186,12 +205,16 @@ fn every_side_gets_a_column() {
     let [one, two, three] = [1000.0, 1100.0, 9000.0].map(|ms| [report("a", ms)]);
     let sides = named([&one, &two, &three]);
     let comparison = compare(&sides, &Tolerances::default());
-    assert_eq!(comparison.drifts.len(), 1);
-    assert_eq!(comparison.drifts[0].sides, (0, 2));
-    let html = to_html(&comparison);
+    assert_eq!(comparison.drifts().len(), 1);
+    assert_eq!(comparison.drifts()[0].sides, (0, 2));
+    let html = comparison.to_html();
     assert!(html.contains("<th><b>three</b>"), "a column each");
     assert!(html.contains("<td>1100 <small>1.10 times</small></td><td class=\"drift\">9000"));
-    assert!(to_text(&comparison).contains("1000 in `one`, 9000 in `three`"));
+    assert!(
+        comparison
+            .to_text()
+            .contains("1000 in `one`, 9000 in `three`")
+    );
 }
 
 #[test]
@@ -248,7 +271,7 @@ fn the_answer_comes_first_and_the_table_marks_the_differences() {
         run("a", false, [9000.0, 60.0, 4200.0, 1.0]),
         run("b", false, [2100.0, 17.0, 1600.0, 0.0]),
     ];
-    insta::assert_snapshot!(to_text(&compared(&one, &other)), @r"
+    insta::assert_snapshot!(compared(&one, &other).to_text(), @r"
     failed: both verdicts agree; 1 difference, plus 1 known one; 2 parts not read
     side 1: one (Nomad 1.8.3 (binary), amd64)
     side 2: two (Nomad 1.8.3 (binary), amd64)
@@ -331,8 +354,12 @@ fn only_verdicts_that_prove_something_agree() {
     for (one, other, expected) in cases {
         let comparison = compared(named([&runs(one), &runs(other)]));
         assert_eq!(first_line(&comparison), expected);
-        assert!(to_markdown(&comparison).starts_with(&format!("### {expected}\n")));
-        let page = to_html(&comparison);
+        assert!(
+            comparison
+                .to_markdown()
+                .starts_with(&format!("### {expected}\n"))
+        );
+        let page = comparison.to_html();
         let (verdict, answer) = expected.split_once(": ").unwrap();
         assert!(page.contains(&format!("{}</h1>", &answer[1..])), "{page}");
         assert!(page.contains(&format!("hero {verdict}")), "{page}");
@@ -350,12 +377,8 @@ fn a_faster_deployment_of_the_simulator_is_known_up_to_a_limit() {
     let outcome = |name, one: (f64, bool), other: (f64, bool)| {
         let [one, other] =
             [one, other].map(|(ms, simulated)| vec![measuring(name, ms, simulated); 3]);
-        let [there, back] = [compared(&one, &other), compared(&other, &one)].map(|comparison| {
-            (
-                comparison.drifts.len(),
-                ComparisonOutcome::from(&comparison).known_differences(),
-            )
-        });
+        let [there, back] = [compared(&one, &other), compared(&other, &one)]
+            .map(|comparison| (comparison.drifts().len(), comparison.known_differences()));
         assert_eq!(there, back);
         there
     };
@@ -379,9 +402,9 @@ fn the_known_difference_does_not_weaken_a_tolerance_of_the_user() {
     let mut tolerances = Tolerances::default();
     tolerances.add("leaderless_ms=3").unwrap();
     tolerances.set_slack(1000.0);
-    assert_eq!(compare(&sides, &tolerances).exit_code(), 0);
+    assert_eq!(compare(&sides, &tolerances).exit() as u8, 0);
     tolerances.add("deploy_ms=2").unwrap();
-    assert_eq!(compare(&sides, &tolerances).exit_code(), 40);
+    assert_eq!(compare(&sides, &tolerances).exit() as u8, 40);
 }
 
 #[test]
@@ -393,7 +416,7 @@ fn real_runs_among_simulated_ones_get_no_allowance() {
     let mut mixed = vec![measuring("deploy_ms", 1500.0, false); 3];
     mixed.push(simulated);
     let comparison = compared(&mixed, &vec![measuring("deploy_ms", 4500.0, false); 3]);
-    assert_eq!(comparison.exit_code(), 40);
+    assert_eq!(comparison.exit() as u8, 40);
 }
 
 #[test]
@@ -407,17 +430,17 @@ fn a_busy_machine_is_named_where_it_can_explain_a_difference() {
         compare(&sides, &Tolerances::default())
     };
     let slower = with_busy_side("rollout_ms", 1);
-    assert_eq!(slower.exit_code(), 40);
-    let text = to_text(&slower);
+    assert_eq!(slower.exit() as u8, 40);
+    let text = slower.to_text();
     assert!(
         text.contains("(tolerated: 2); `two` ran on a busy machine\n"),
         "{text}"
     );
     for (name, busy) in [("rollout_ms", 0), ("healthy_least", 1)] {
         let comparison = with_busy_side(name, busy);
-        assert!(!comparison.drifts[0].to_string().contains("busy"));
+        assert!(!json!(comparison.drifts()[0]).to_string().contains("busy"));
         let warning = format!("BUSY: {} ran", ["`one`", "`two`"][busy]);
-        assert!(comparison.warnings[0].starts_with(&warning));
+        assert!(comparison.warnings()[0].starts_with(&warning));
     }
 }
 
@@ -434,7 +457,7 @@ fn sides_are_named_by_the_parts_of_their_paths_that_differ() {
             ..side(&[report("a", 1.0)])
         });
         assert_eq!(
-            ComparisonOutcome::of(&sides, &Tolerances::default(), Gate::All).labels(),
+            Comparison::of(&sides, &Tolerances::default(), Gate::All).labels(),
             expected
         );
     }
@@ -455,7 +478,7 @@ fn sides_measuring(name: &str, values: [&[f64]; 2]) -> Vec<ComparisonSide> {
 fn judged(sides: &[ComparisonSide]) -> String {
     let reversed = [sides[1].clone(), sides[0].clone()];
     let [there, back] = [sides, &reversed].map(|sides| {
-        let outcome = ComparisonOutcome::of(sides, &Tolerances::default(), Gate::All);
+        let outcome = Comparison::of(sides, &Tolerances::default(), Gate::All);
         match (
             outcome.exit() as u8,
             outcome.all(outcome::Kind::Chance).next(),
@@ -548,8 +571,16 @@ fn the_way_to_a_live_cluster_is_not_drift() {
 #[test]
 fn every_format_says_that_one_run_cannot_tell() {
     let comparison = compared(&[report("a", 2000.0)], &[report("a", 5000.0)]);
-    assert!(to_text(&comparison).contains("5000 (2.50 times) <- unsure"));
-    for format in [to_text, to_markdown, to_html] {
+    assert!(comparison.to_text().contains("5000 (2.50 times) <- unsure"));
+    let json = json!(comparison);
+    let entry = &json["not_compared"][0];
+    assert_eq!(entry["of"], "a: leaderless_ms");
+    assert_eq!(entry["kind"], "chance");
+    for format in [
+        Comparison::to_text,
+        Comparison::to_markdown,
+        Comparison::to_html,
+    ] {
         let text = format(&comparison);
         for words in [
             "what was read agrees, apart from 1 that may be chance",
@@ -600,7 +631,7 @@ fn each_scenario_must_have_passed_on_both_sides() {
         });
         for _ in 0..2 {
             for (gate, code) in [Gate::Verdicts, Gate::All].into_iter().zip(expected) {
-                let outcome = ComparisonOutcome::of(&sides, &Tolerances::default(), gate);
+                let outcome = Comparison::of(&sides, &Tolerances::default(), gate);
                 assert_eq!(outcome.exit() as u8, code, "{}", outcome.to_text());
             }
             sides.reverse();
@@ -644,7 +675,7 @@ fn only_the_last_command_for_each_scenario_counts() {
 
         let baseline = side(&[report("a", 2000.0), report("b", 2000.0)]);
         let sides = [baseline, ComparisonSide::read(folder.path()).unwrap()];
-        let outcome = ComparisonOutcome::of(&sides, &Tolerances::default(), Gate::All);
+        let outcome = Comparison::of(&sides, &Tolerances::default(), Gate::All);
         assert_eq!(outcome.exit() as u8, code, "{older:?} {newer:?}");
     }
 }
@@ -663,7 +694,7 @@ fn an_inventory_does_not_stand_in_for_the_runs_of_a_side() {
         name: "runs".to_owned(),
         runs: [("a".to_owned(), vec![run])].into(),
     };
-    let outcome = ComparisonOutcome::of(&[runs, inventory], &Tolerances::default(), Gate::All);
+    let outcome = Comparison::of(&[runs, inventory], &Tolerances::default(), Gate::All);
     let text = outcome.to_text();
     assert!(
         text.starts_with("inconclusive: no verdict could be compared; no diff"),
@@ -709,7 +740,7 @@ fn soaks_are_compared_by_their_broken_rules_and_only_the_changelog_says_fixed() 
             [Some(("names", None)), Some(("names", None))],
         ),
     ];
-    let outcome = ComparisonOutcome::of(&sides, &Tolerances::default(), Gate::All);
+    let outcome = Comparison::of(&sides, &Tolerances::default(), Gate::All);
     let text = outcome.to_text();
     for line in [
         "scheduler failures: 2 kinds in `old` (2 only there), 1 kind in `patched` (1 only there), 1 kind in `newest` (1 only there); ",

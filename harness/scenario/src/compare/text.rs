@@ -3,7 +3,7 @@
 use rehearse_nomad::escape::{self, markdown};
 use rehearse_nomad::width;
 
-use super::outcome::{ComparisonOutcome, Kind};
+use super::outcome::{Comparison, Kind};
 use super::table::{Cell, Mark, TableRow};
 use crate::plural::counted;
 
@@ -15,7 +15,7 @@ const SHOWN: [(Kind, &str); 4] = [
     (Kind::Chance, "unsure"),
 ];
 
-impl ComparisonOutcome {
+impl Comparison {
     /// Returns the text for a terminal. What is accepted or was not compared is only counted.
     pub fn to_text(&self) -> String {
         let mut lines = self.common_lines();
@@ -134,7 +134,7 @@ impl ComparisonOutcome {
     }
 }
 
-fn table(outcome: &ComparisonOutcome) -> Vec<String> {
+fn table(outcome: &Comparison) -> Vec<String> {
     let mut rows = vec![[vec![String::new()], outcome.labels()].concat()];
     for row in outcome.result_rows() {
         let indent = if row.is_heading { "" } else { "  " };

@@ -2,7 +2,7 @@
 
 use rehearse_nomad::exit::Exit;
 
-use super::outcome::{ComparisonOutcome, Kind};
+use super::outcome::{Comparison, Kind};
 use crate::report::Verdict;
 
 /// What counts in a comparison. Each scenario must have passed on all sides in any case.
@@ -16,7 +16,7 @@ pub enum Gate {
     All,
 }
 
-impl ComparisonOutcome {
+impl Comparison {
     /// Returns the result. The headline, the page, the exit code and the library all show this value.
     pub fn verdict(&self) -> Verdict {
         let mut verdicts = Vec::new();

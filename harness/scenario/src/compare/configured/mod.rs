@@ -17,13 +17,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rehearse_nomad::finding;
 use rehearse_nomad::spec::Role;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use self::cluster::ComparedCluster;
 pub(super) use self::cluster::{BLOCKS, Reading};
 use self::pair::Pair;
 use super::config::{ComparedAgentConfig, ComparedSetting};
-use super::outcome::{Area, ComparisonOutcome, Kind, Note, Row};
+use super::outcome::{Area, Comparison, Kind, Note, Row};
 use super::side::{ComparisonSide, Run, is_live};
 use super::tolerance::Acceptance;
 use super::windows::{self, Span};
@@ -34,7 +34,7 @@ use crate::report::{Configuration, Verdict};
 const EARLIER_VERSION: &str = "an earlier version of rehearse wrote the report";
 
 /// The time in which something happens, for all sides.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct TimerRow {
     /// What happens.
     pub what: String,
@@ -53,7 +53,7 @@ struct Keys {
     restored: BTreeSet<String>,
 }
 
-impl ComparisonOutcome {
+impl Comparison {
     /// Compares each side's clusters with those of the first side.
     pub(super) fn compare_clusters(&mut self, sides: &[ComparisonSide], acceptance: &Acceptance) {
         self.timers = timers(sides);

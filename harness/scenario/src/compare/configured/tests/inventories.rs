@@ -17,9 +17,10 @@ use serde_json::{Value, json};
 
 use crate::compare::outcome::{Kind, Row};
 use crate::compare::side::{ComparisonSide, Run};
-use crate::compare::{Comparison, ComparisonOutcome, Gate, Tolerances};
+use crate::compare::{Comparison, Gate, Tolerances};
 use crate::inventory::WITHOUT_RUN;
 use crate::inventory::flatten::{flatten, of_machine};
+use crate::report::schema::schema_errors;
 use crate::report::{Configuration, Verdict};
 
 pub(super) const LIVE: &str = "aws";
@@ -108,7 +109,7 @@ fn replaced(clients: &[Value]) -> Vec<Value> {
     clients
 }
 
-pub(super) fn outcome(runs: [&Run; 2], added: &[&str], gate: Gate) -> ComparisonOutcome {
+pub(super) fn outcome(runs: [&Run; 2], added: &[&str], gate: Gate) -> Comparison {
     let mut tolerances = Tolerances::default();
     for text in added {
         tolerances.add(text).unwrap();
@@ -117,11 +118,11 @@ pub(super) fn outcome(runs: [&Run; 2], added: &[&str], gate: Gate) -> Comparison
         name: name.to_owned(),
         runs: [(run.report.scenario.clone(), vec![run.clone()])].into(),
     });
-    ComparisonOutcome::of(&sides, &tolerances, gate)
+    Comparison::of(&sides, &tolerances, gate)
 }
 
 /// Compares with a live cluster of any size.
-fn against_live(first: &Run, live: &[Value]) -> ComparisonOutcome {
+fn against_live(first: &Run, live: &[Value]) -> Comparison {
     outcome(
         [first, &inventory(LIVE, live)],
         &["clients=free"],
@@ -129,11 +130,11 @@ fn against_live(first: &Run, live: &[Value]) -> ComparisonOutcome {
     )
 }
 
-fn subjects(outcome: &ComparisonOutcome, kind: Kind) -> Vec<String> {
+fn subjects(outcome: &Comparison, kind: Kind) -> Vec<String> {
     outcome.all(kind).map(Row::subject).collect()
 }
 
-pub(super) fn keys(outcome: &ComparisonOutcome, kind: Kind) -> Vec<String> {
+pub(super) fn keys(outcome: &Comparison, kind: Kind) -> Vec<String> {
     outcome.all(kind).flat_map(|row| row.keys.clone()).collect()
 }
 
@@ -686,7 +687,7 @@ fn the_printed_block_accepts_the_differences_and_no_others() {
         keys(&outcome, Kind::Drift),
         ["clients", "client.max_kill_timeout", "client.meta.zone"]
     );
-    let warnings = Comparison::from(&outcome).warnings;
+    let warnings = outcome.warnings();
     assert!(
         warnings.len() == 2
             && warnings[0].contains("`clinets`")
@@ -753,7 +754,7 @@ fn each_kind_of_row_agrees_with_each_gate_in_every_output() {
             for run in &mut runs {
                 (run.report.scenario, run.report.verdict) = (scenario.to_owned(), Verdict::Passed);
             }
-            let mut outcome = outcome(runs.each_ref(), &["clients=free"], gate);
+            let outcome = outcome(runs.each_ref(), &["clients=free"], gate);
             let (answer, text, page) = (
                 outcome.answer(),
                 outcome.to_detailed_text(),
@@ -789,15 +790,8 @@ fn each_kind_of_row_agrees_with_each_gate_in_every_output() {
             ] {
                 assert!(output.contains(name), "{name}: {output}");
             }
-            if gate == Gate::All {
-                let released = Comparison::from(&outcome);
-                // The released type has no field for them.
-                outcome.inventories.clear();
-                assert_eq!(
-                    (released.exit_code(), crate::compare::to_text(&released)),
-                    (code, outcome.to_text())
-                );
-            }
+            let errors = schema_errors(&json!(outcome).to_string(), "comparison");
+            assert_eq!(errors, [""; 0]);
         }
     }
 }

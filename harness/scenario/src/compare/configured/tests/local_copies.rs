@@ -7,9 +7,9 @@ use serde_json::{Value, json};
 use super::inventories::{LIVE, client, inventory, keys, outcome};
 use crate::compare::outcome::{Kind, Row};
 use crate::compare::side::Run;
-use crate::compare::{ComparisonOutcome, Gate};
+use crate::compare::{Comparison, Gate};
 
-fn against_live(first: &Run, live: &[Value]) -> ComparisonOutcome {
+fn against_live(first: &Run, live: &[Value]) -> Comparison {
     outcome(
         [first, &inventory(LIVE, live)],
         &["clients=free"],
@@ -17,7 +17,7 @@ fn against_live(first: &Run, live: &[Value]) -> ComparisonOutcome {
     )
 }
 
-fn subjects(outcome: &ComparisonOutcome, kind: Kind) -> Vec<String> {
+fn subjects(outcome: &Comparison, kind: Kind) -> Vec<String> {
     outcome.all(kind).map(Row::subject).collect()
 }
 

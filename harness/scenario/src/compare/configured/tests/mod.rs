@@ -8,10 +8,9 @@ use rehearse_nomad::agent_config::{self, ServerSecrets};
 use rehearse_nomad::spec::{Adopted, AgentName, Arch, ClusterSpec, Substitution};
 use serde_json::{Value, json};
 
-use super::super::tests::{compared, reason_not_compared, report, side};
-use super::super::{
-    Comparison, Drift, Tolerances, compare, to_detailed_text, to_html, to_markdown, to_text,
-};
+use super::super::Tolerances;
+use super::super::json::Drift;
+use super::super::tests::{compare, compared, reason_not_compared, report, side};
 use super::pair::NEVER_IN_REPORTS;
 use super::*;
 use crate::report::{AgentReport, Configured, NotRead, Report};
@@ -53,15 +52,15 @@ fn run_with_server_settings(settings: &[(&str, Value)]) -> Report {
 }
 
 fn drifts(comparison: &Comparison) -> Vec<String> {
-    let drifts = comparison.drifts.iter();
-    drifts
-        .map(|drift| {
-            format!(
-                "{}: {}: {} | {}",
-                drift.area, drift.of, drift.here, drift.there
-            )
-        })
-        .collect()
+    let mut lines = Vec::new();
+    for drift in comparison.drifts() {
+        let area = format!("{:?}", drift.area).to_lowercase();
+        lines.push(format!(
+            "{area}: {}: {} | {}",
+            drift.of, drift.here, drift.there
+        ));
+    }
+    lines
 }
 
 #[test]
@@ -75,10 +74,10 @@ fn the_same_configuration_is_not_drift() {
     ]);
     let comparison = compared(&[one], &[other]);
     assert_eq!(drifts(&comparison), Vec::<String>::new());
-    assert_eq!(comparison.exit_code(), 0);
+    assert_eq!(comparison.exit() as u8, 0);
     // Five keys, five timers, and the numbers of servers and clients.
     assert_eq!(comparison.settings, 12, "{comparison:#?}");
-    assert!(to_text(&comparison).contains("of runs, 12 settings. "));
+    assert!(comparison.to_text().contains("of runs, 12 settings. "));
     // Settings that are not in the reports are listed as not compared.
     let left = reason_not_compared(&comparison, NEVER_IN_REPORTS);
     assert!(left.contains("expected to differ"), "{left}");
@@ -96,21 +95,23 @@ fn a_different_setting_and_its_timers_are_drift() {
             "timers: a client that stops answering is down after: 20 to 30 s | 40 to 50 s",
         ]
     );
-    assert_eq!(comparison.exit_code(), 40);
+    assert_eq!(comparison.exit() as u8, 40);
     let expected = "server.heartbeat_grace of server-1..3: 10s in `one`, 30s in `two`";
-    for form in [to_text(&comparison), to_markdown(&comparison)] {
+    for form in [comparison.to_text(), comparison.to_markdown()] {
         assert!(form.contains(expected), "{form}");
         assert!(form.contains("40 to 50 s"), "{form}");
     }
-    assert!(to_html(&comparison).contains("<td class=\"drift\">40 to 50 s"));
-    assert!(to_html(&comparison).contains("<td>10s</td><td>30s</td>"));
+    assert!(
+        comparison
+            .to_html()
+            .contains("<td class=\"drift\">40 to 50 s")
+    );
+    assert!(comparison.to_html().contains("<td>10s</td><td>30s</td>"));
     let json = crate::report::to_json(&comparison);
     assert_eq!(
         crate::report::schema::schema_errors(&json, "comparison"),
         Vec::<String>::new()
     );
-    let back: Comparison = serde_json::from_str(&json).expect("our own words");
-    assert_eq!(back, comparison);
 }
 
 #[test]
@@ -151,7 +152,7 @@ fn a_report_without_a_configuration_is_listed_as_not_compared() {
         reason_not_compared(&comparison, "configuration and timers")
             .contains("not recorded in `two`")
     );
-    assert_eq!(comparison.drifts.len(), 1, "the measure");
+    assert_eq!(comparison.drifts().len(), 1, "the measure");
     let skipped = Report {
         verdict: Verdict::Skipped,
         ..report("a", 2000.0)
@@ -196,10 +197,10 @@ fn different_defaults_of_two_versions_are_not_drift() {
     assert!(reason_not_compared(&comparison, of).contains("the defaults of two versions"));
     // A value that is not the default of any version was configured.
     let comparison = compared(std::slice::from_ref(&one), &[denied(&["mine"], "1.8.3")]);
-    assert_eq!(comparison.drifts.len(), 1);
+    assert_eq!(comparison.drifts().len(), 1);
     // A version cannot have two defaults.
     let same = denied(&["plugin", "writeToFile"], "1.1.2");
-    assert_eq!(compared(&[one], &[same]).drifts.len(), 1);
+    assert_eq!(compared(&[one], &[same]).drifts().len(), 1);
 }
 
 #[test]
@@ -226,8 +227,8 @@ fn timers_of_different_time_scales_are_shown_but_not_compared() {
     let comparison = compared(&[one], &[other.clone()]);
     assert_eq!(drifts(&comparison), Vec::<String>::new());
     assert!(reason_not_compared(&comparison, "timers").contains("(1 and 10)"));
-    assert!(!to_html(&comparison).contains("class=\"drift\""));
-    let text = to_detailed_text(&comparison);
+    assert!(!comparison.to_html().contains("class=\"drift\""));
+    let text = comparison.to_detailed_text();
     assert!(
         text.contains(
             "predicted: a leader that stops answering is replaced after 2 to 4 s in `one`, 0.2 to 0.4 s in `two`"
@@ -235,7 +236,11 @@ fn timers_of_different_time_scales_are_shown_but_not_compared() {
         "{text}"
     );
     let comparison = compared(&[other.clone()], &[other]);
-    assert!(to_detailed_text(&comparison).contains("is replaced after 0.2 to 0.4 s on all sides"));
+    assert!(
+        comparison
+            .to_detailed_text()
+            .contains("is replaced after 0.2 to 0.4 s on all sides")
+    );
 }
 
 #[test]
@@ -291,7 +296,11 @@ fn every_side_is_compared_with_the_first() {
         )])])
     };
     let comparison = compare(&[of("10s"), of("10s"), of("20s")], &Tolerances::default());
-    let sides: Vec<_> = comparison.drifts.iter().map(|drift| drift.sides).collect();
+    let sides: Vec<_> = comparison
+        .drifts()
+        .iter()
+        .map(|drift| drift.sides)
+        .collect();
     assert_eq!(sides, [(0, 2), (0, 2)]);
     assert_eq!(comparison.timers[2].spans.len(), 3);
 }
@@ -303,13 +312,13 @@ fn a_different_configuration_is_drift_even_if_no_run_was_conclusive() {
         ..run_with_server_settings(settings)
     };
     let same = compared(&[of(&[])], &[of(&[])]);
-    assert_eq!(same.exit_code(), 31);
+    assert_eq!(same.exit() as u8, 31);
     assert!(
-        to_text(&same)
+        same.to_text()
             .starts_with("inconclusive: no verdict could be compared; what was read agrees in the configuration; 2 parts not read\n")
     );
     let slow = [("server.raft_multiplier", json!(5))];
-    assert_eq!(compared(&[of(&[])], &[of(&slow)]).exit_code(), 40);
+    assert_eq!(compared(&[of(&[])], &[of(&slow)]).exit() as u8, 40);
 }
 
 #[test]
@@ -378,7 +387,7 @@ fn what_rehearse_sets_differently_for_processes_is_not_drift() {
         for (changed, other) in [(docker, processes), (processes, docker)] {
             let comparison = compared(&[run_in(other, &[])], &[run_in(changed, &[(key, value)])]);
             let is_found = |drift: &Drift| drift.of.starts_with(key) && drift.there == value;
-            assert!(comparison.drifts.iter().any(is_found), "{comparison:#?}");
+            assert!(comparison.drifts().iter().any(is_found), "{comparison:#?}");
         }
     }
 }
@@ -454,10 +463,10 @@ fn a_live_cluster_is_compared_with_the_settings_from_before_from() {
         compared(&local, &without_acl),
         compared(&without_acl, &local),
     ] {
-        assert_eq!(comparison.drifts, []);
-        assert!(comparison.warnings[0].contains("own values of acl.enabled, "));
+        assert_eq!(comparison.drifts(), []);
+        assert!(comparison.warnings()[0].contains("own values of acl.enabled, "));
     }
-    assert_eq!(compared(&local, &with_acl).exit_code(), 40);
+    assert_eq!(compared(&local, &with_acl).exit() as u8, 40);
     // The other agents have ACLs because the configuration says so.
     for (changed, others) in [
         (&[][..], "client-1, server-1..3"),
@@ -489,7 +498,7 @@ fn the_numbers_of_live_agents_do_not_matter() {
     };
     let local = [run(in_pools(["gpu", "web", "web"]))];
     assert_eq!(
-        compared(&local, &[live(in_pools(["web", "web", "gpu"]))]).drifts,
+        compared(&local, &[live(in_pools(["web", "web", "gpu"]))]).drifts(),
         []
     );
     assert_eq!(
@@ -541,11 +550,11 @@ fn a_host_volume_on_one_side_is_drift_and_comes_before_the_notes() {
         drifts(&comparison),
         ["configuration: client.host_volume.data of client-1: not set | present"]
     );
-    comparison.warnings.push("CHANGED: a notice".to_owned());
+    comparison.notes.push(Note::new("CHANGED", "a notice"));
     for form in [
-        to_text(&comparison),
-        to_html(&comparison),
-        to_markdown(&comparison),
+        comparison.to_text(),
+        comparison.to_html(),
+        comparison.to_markdown(),
     ] {
         assert!(
             form.find("host_volume").unwrap() < form.find("a notice").unwrap(),

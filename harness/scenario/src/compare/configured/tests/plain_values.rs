@@ -12,7 +12,7 @@ use super::inventories::{
     LIVE, client, inventory, keys, outcome, stored_as, with_dropped_settings,
 };
 use crate::compare::outcome::Kind;
-use crate::compare::{ComparisonOutcome, Gate};
+use crate::compare::{Comparison, Gate};
 
 const PAIRS: [[ValueStorage; 2]; 4] = [
     [Plain, Plain],
@@ -21,11 +21,7 @@ const PAIRS: [[ValueStorage; 2]; 4] = [
     [Checksums, Checksums],
 ];
 
-fn compared(
-    [first, second]: [ValueStorage; 2],
-    before: &[Value],
-    after: &[Value],
-) -> ComparisonOutcome {
+fn compared([first, second]: [ValueStorage; 2], before: &[Value], after: &[Value]) -> Comparison {
     let runs = [
         stored_as(first, LIVE, before),
         stored_as(second, LIVE, after),

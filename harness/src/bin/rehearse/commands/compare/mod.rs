@@ -8,7 +8,7 @@ use std::process::ExitCode;
 use nomad_harness::failure::Failure;
 use rehearse_hcl::duration;
 use rehearse_nomad::causes::with_causes;
-use rehearse_scenario::compare::{ComparisonOutcome, ComparisonSide, Gate, SideError, Tolerances};
+use rehearse_scenario::compare::{Comparison, ComparisonSide, Gate, SideError, Tolerances};
 use rehearse_scenario::runner;
 
 use crate::context::Context;
@@ -102,7 +102,7 @@ pub async fn run(args: &CompareArgs, context: &Context) -> Result<ExitCode, Fail
         GateArg::Verdicts => Gate::Verdicts,
         GateArg::All => Gate::All,
     };
-    let outcome = ComparisonOutcome::of(&sides, &tolerances, gate);
+    let outcome = Comparison::of(&sides, &tolerances, gate);
     match context.format {
         OutputFormat::Json => output::json(&outcome),
         OutputFormat::Text if args.verbose => output::text(&outcome.to_detailed_text()),
