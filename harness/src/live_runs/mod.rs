@@ -29,6 +29,7 @@ use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::client::{Api, ApiError};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::interrupt::Interrupt;
+use rehearse_nomad::inventory::Inventory;
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::setting::ValueStorage;
 use rehearse_nomad::spec::AgentName;
@@ -37,7 +38,7 @@ use rehearse_scenario::guard::{
     ChangesToUndo, ClusterHealth, ExistingJobs, LEASE, Lease, LeaseError, LeasePurpose,
     LiveRunGuard,
 };
-use rehearse_scenario::inventory::Inventory;
+use rehearse_scenario::inventory;
 use rehearse_scenario::job::{JobName, ScenarioJobs};
 use rehearse_scenario::runner;
 
@@ -208,7 +209,7 @@ impl<'a> LiveSession<'a> {
             has_variables: Lease::is_possible(&discovered.api)
                 .await
                 .map_err(AttachError::from)?,
-            inventory: Box::pin(Inventory::read(&readable, ValueStorage::Checksums)).await,
+            inventory: Box::pin(inventory::read(&readable, ValueStorage::Checksums)).await,
             existing_jobs: ExistingJobs::default(),
             problems: health.problems(&old_nodes),
             can_spare_server: health.can_spare_server(),
@@ -249,12 +250,8 @@ impl<'a> LiveSession<'a> {
     }
 
     /// Writes the cluster's inventory into a report directory, and returns its file.
-    pub async fn store_inventory(
-        &self,
-        reports: &Path,
-        secrets: RunSecrets,
-    ) -> Result<PathBuf, Failure> {
-        let stored = runner::store_inventory(self.inventory.clone(), reports, secrets).await;
+    pub fn store_inventory(&self, reports: &Path, secrets: RunSecrets) -> Result<PathBuf, Failure> {
+        let stored = inventory::store(self.inventory.clone(), reports, secrets);
         Ok(stored.map_err(Failure::environment)?.file.into())
     }
 

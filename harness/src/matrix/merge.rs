@@ -22,10 +22,7 @@ pub fn merge(plans: &[CellPlan], reports: &Path) -> Result<MatrixReport, Failure
         let mut runs = plan
             .read_runs(&folder)
             .unwrap_or_else(|why| plan.not_run(&why));
-        let mut side = ComparisonSide {
-            name: name.clone(),
-            runs: Default::default(),
-        };
+        let mut side = ComparisonSide::named(&name);
         // The folder may also have the runs of earlier commands.
         for run in &mut runs {
             add_to_comparison(run, &mut side);

@@ -1,4 +1,4 @@
-//! The part of a report that holds an inventory.
+//! The part of an inventory that only real Nomad reports.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use super::{Configuration, NodeGroupStates};
 use crate::readable::MachinesWithoutAgent;
 use crate::spec::AgentName;
 
-/// The part of an inventory that the released [`Configuration`] has no place for.
+/// What is stored in Raft, the nodes, and the rest of each agent's configuration.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct InventoryDetails {
     #[serde(default = "InventoryFormat::first")]
@@ -22,7 +22,7 @@ pub struct InventoryDetails {
     /// The names of the nodes that are down. They are not among the agents.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub down: Vec<String>,
-    /// Earlier releases did not store them.
+    /// Empty if the file does not have them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub nodes: Vec<NodeGroupStates>,
     /// For a twin. It is never compared.

@@ -1,22 +1,25 @@
-//! The one reader of `inventory.json`. It rejects a file that does not account for each of its agents, because a
+//! Writes and reads `inventory.json`. The reader rejects a file that does not account for each of its agents, because a
 //! comparison would find no difference in what is missing.
 
 use std::collections::BTreeSet;
 use std::io::{self, Read as _};
 use std::path::Path;
 
-use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
 
-use super::{AgentReport, Configuration, InventoryDetails};
+use super::{Configuration, Inventory};
 use crate::escape;
-use crate::finding::RunFinding;
+use crate::finding::{self, RunFindingKind};
 use crate::spec::{AgentName, Role};
-use crate::target::EngineInfo;
 
 /// The file in which an inventory is stored.
 pub const FILE: &str = "inventory.json";
+/// The value of `scenario` in that file. It tells the file from the report of a run.
+pub const FILE_MARK: &str = "(inventory)";
 /// The version of that file's format. It is increased when a field is removed or changes its meaning.
-pub const SCHEMA: u32 = 1;
+const SCHEMA: u32 = 1;
 /// Several times the size of an inventory of 5,000 nodes that all differ.
 const FILE_BYTES_MAX: u64 = 256 << 20;
 
@@ -47,24 +50,48 @@ pub enum InventoryError {
     Damaged { path: String, agent: AgentName },
 }
 
-/// An inventory that was read from its file.
-#[derive(Debug, Deserialize)]
-pub struct StoredInventory {
+#[derive(Deserialize)]
+struct Heading {
     schema: u32,
-    pub cluster: String,
-    /// When it was taken, in RFC 3339.
-    pub started_at: String,
-    pub engine: EngineInfo,
-    pub agents: Vec<AgentReport>,
-    pub configuration: Configuration,
-    /// Simulated agents have none.
-    #[serde(rename = "inventory")]
-    pub details: Option<InventoryDetails>,
-    #[serde(default)]
-    pub findings: Vec<RunFinding>,
 }
 
-impl StoredInventory {
+#[derive(Serialize)]
+struct Document<'i> {
+    schema: u32,
+    scenario: &'static str,
+    #[serde(flatten)]
+    inventory: &'i Inventory,
+    /// The file also has the format of `result.json`. These are the fields of it that an inventory has no use for.
+    #[serde(flatten)]
+    padding: Value,
+}
+
+impl Inventory {
+    /// Returns the content of its file.
+    pub fn into_json(mut self) -> String {
+        let reason = "the cluster was only read";
+        self.findings.insert(0, RunFindingKind::Cause.with(reason));
+        let document = Document {
+            schema: SCHEMA,
+            scenario: FILE_MARK,
+            inventory: &self,
+            padding: json!({
+                "description": "how the cluster is set up",
+                "verdict": "skipped",
+                "reason": reason,
+                "engine_label": self.engine.label(),
+                "seed": 0,
+                "took_ms": 0.0,
+                "steps_total": 0,
+                "steps": [],
+                "measures": [],
+                "notes": finding::to_notes(&self.findings),
+                "cluster_fit": true,
+            }),
+        };
+        serde_json::to_string_pretty(&document).expect("an inventory is plain data") + "\n"
+    }
+
     /// Reads the directory of an inventory, or its file.
     pub fn read(path: &Path) -> Result<Self, InventoryError> {
         let file = if path.is_file() {
@@ -82,15 +109,14 @@ impl StoredInventory {
     /// `source` is the inventory's name in errors.
     pub fn parse(source: &str, json: &str) -> Result<Self, InventoryError> {
         let path = source.to_owned();
-        let stored: Self = serde_json::from_str(json).map_err(|error| InventoryError::Invalid {
-            path: path.clone(),
-            line: error.line(),
-            column: error.column(),
-        })?;
+        let stored: Self = parse_json(source, json)?;
+        let Heading { schema } = parse_json(source, json)?;
 
-        if stored.schema > SCHEMA {
-            let found = stored.schema;
-            return Err(InventoryError::Schema { path, found });
+        if schema > SCHEMA {
+            return Err(InventoryError::Schema {
+                path,
+                found: schema,
+            });
         }
         if stored.agents.iter().all(|agent| agent.role != Role::Server) {
             return Err(InventoryError::NoServer { path });
@@ -123,6 +149,14 @@ impl StoredInventory {
     }
 }
 
+fn parse_json<T: DeserializeOwned>(source: &str, json: &str) -> Result<T, InventoryError> {
+    serde_json::from_str(json).map_err(|error| InventoryError::Invalid {
+        path: source.to_owned(),
+        line: error.line(),
+        column: error.column(),
+    })
+}
+
 fn agents_in(part: &Configuration) -> BTreeSet<&AgentName> {
     let read = part.agents.iter().flat_map(|group| &group.names);
     read.chain(part.not_read.iter().map(|unread| &unread.agent))
@@ -147,14 +181,27 @@ fn read_limited(path: &Path) -> io::Result<String> {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::{Value, json};
-
     use super::*;
+
+    #[test]
+    fn a_stored_inventory_is_written_as_it_was_read() {
+        let text = include_str!("../../../tests/stored/5cc14e45/inventory.json");
+        let mut inventory = Inventory::parse("prod", text).unwrap();
+        inventory
+            .findings
+            .retain(|found| found.kind != RunFindingKind::Cause);
+
+        let written: Value = serde_json::from_str(&inventory.into_json()).unwrap();
+
+        let mut expected: Value = serde_json::from_str(text).unwrap();
+        expected["took_ms"] = json!(0.0);
+        assert_eq!(written, expected);
+    }
 
     #[test]
     fn a_file_that_lacks_a_part_or_is_of_a_later_program_is_rejected() {
         let text = include_str!("../../../tests/stored/5cc14e45/inventory.json");
-        StoredInventory::parse("prod", text).unwrap();
+        Inventory::parse("prod", text).unwrap();
 
         for (pointer, value, expected) in [
             ("/schema", json!(99), "has schema 99"),
@@ -166,14 +213,16 @@ mod tests {
         ] {
             let mut file: Value = serde_json::from_str(text).unwrap();
             *file.pointer_mut(pointer).unwrap() = value;
-            let error = StoredInventory::parse("prod", &file.to_string()).unwrap_err();
+            let error = Inventory::parse("prod", &file.to_string()).err().unwrap();
             assert!(error.to_string().contains(expected), "{pointer}: {error}");
         }
     }
 
     #[test]
     fn an_invalid_file_is_rejected_without_its_values() {
-        let error = StoredInventory::parse("prod", r#"{"agents": "HIDDEN"}"#).unwrap_err();
+        let error = Inventory::parse("prod", r#"{"agents": "HIDDEN"}"#)
+            .err()
+            .unwrap();
         let expected = "`prod` is not a file of `rehearse inventory` (see line 1, column 19)";
         assert_eq!(error.to_string(), expected);
     }

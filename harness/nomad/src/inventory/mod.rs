@@ -1,18 +1,51 @@
-//! What is stored of how a cluster is set up. `file.rs` reads it, for `compare` and for `--like`.
+//! What is stored of how a cluster is set up, for `compare` and for `--like`.
 
 mod configuration;
 mod details;
 mod file;
 mod node_states;
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
 pub use self::configuration::{Answer, Configuration, Configured, NotRead, ranges};
 pub use self::details::{InventoryDetails, InventoryFormat, NodeCapacity};
-pub use self::file::{FILE, InventoryError, SCHEMA, StoredInventory};
+pub use self::file::{FILE, FILE_MARK, InventoryError};
 pub use self::node_states::{CountedNode, NodeGroupStates, NodeStateCounts, group_name};
+use crate::finding::RunFinding;
+use crate::secrets::RunSecrets;
 use crate::spec::{AgentName, Arch, Role};
-use crate::target::AgentInfo;
+use crate::target::{AgentInfo, EngineInfo};
+
+/// How a cluster was set up at one moment.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub struct Inventory {
+    /// The cluster's name.
+    pub cluster: String,
+    /// When it was taken, in RFC 3339.
+    #[serde(rename = "started_at")]
+    pub taken_at: String,
+    pub engine: EngineInfo,
+    /// The servers come first.
+    pub agents: Vec<AgentReport>,
+    pub configuration: Configuration,
+    /// What `compare` must know: the machines' names, and the settings from before `--from`.
+    #[serde(default)]
+    pub findings: Vec<RunFinding>,
+    /// Simulated agents have none.
+    #[serde(rename = "inventory", skip_serializing_if = "Option::is_none")]
+    pub details: Option<InventoryDetails>,
+    /// The tokens with which it was read. An error that it quotes may contain one.
+    #[serde(skip)]
+    pub tokens: RunSecrets,
+}
+
+impl Inventory {
+    pub fn agents_of(&self, role: Role) -> impl Iterator<Item = &AgentReport> + Clone {
+        self.agents.iter().filter(move |agent| agent.role == role)
+    }
+}
 
 /// An agent of the run's cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,6 +61,16 @@ pub struct AgentReport {
 }
 
 impl AgentReport {
+    /// Returns the architecture of these agents, e.g. `s390x (emulated)`; an empty text if there are none.
+    pub fn arch_label(agents: &[Self]) -> String {
+        let mut labels = BTreeSet::new();
+        for agent in agents {
+            let emulated = if agent.emulated { " (emulated)" } else { "" };
+            labels.insert(format!("{}{emulated}", agent.arch));
+        }
+        Vec::from_iter(labels).join(", ")
+    }
+
     /// Converts the information about an agent.
     pub fn of(agent: &AgentInfo) -> Self {
         Self {

@@ -218,6 +218,11 @@ pub fn millis(duration: Duration) -> f64 {
     (duration.as_secs_f64() * 1_000_000.0).round() / 1_000.0
 }
 
+/// Returns the time of day, written as in a timeline.
+pub fn now() -> String {
+    rfc3339(OffsetDateTime::now_utc())
+}
+
 fn rfc3339(moment: OffsetDateTime) -> String {
     let whole = moment
         .replace_nanosecond(moment.microsecond() * 1_000)

@@ -8,9 +8,7 @@ use semver::Version;
 use serde_json::Value;
 
 use super::objects::StoredObjects;
-use crate::inventory::{
-    Configuration, InventoryDetails, InventoryError, NodeCapacity, StoredInventory,
-};
+use crate::inventory::{Configuration, Inventory, InventoryDetails, InventoryError, NodeCapacity};
 use crate::secrets::MASK;
 use crate::setting::{REDACTED, SettingPath, UNKNOWN, is_checksum};
 use crate::spec::{AgentName, Arch, Role};
@@ -240,15 +238,15 @@ pub struct OriginalCluster {
 impl OriginalCluster {
     /// Reads the directory of an inventory, or its file.
     pub fn read(path: &Path) -> Result<Self, InventoryError> {
-        let stored = StoredInventory::read(path)?;
+        let stored = Inventory::read(path)?;
         Ok(Self::of(&path.display().to_string(), stored))
     }
 
     pub fn parse(source: &str, json: &str) -> Result<Self, InventoryError> {
-        Ok(Self::of(source, StoredInventory::parse(source, json)?))
+        Ok(Self::of(source, Inventory::parse(source, json)?))
     }
 
-    fn of(source: &str, file: StoredInventory) -> Self {
+    fn of(source: &str, file: Inventory) -> Self {
         let details = file.details.unwrap_or_else(|| InventoryDetails {
             not_read: ["autopilot", "namespace", "node_pool", "scheduler"]
                 .map(|part| (part.to_owned(), String::new()))

@@ -119,7 +119,7 @@ impl Samples<'_> {
             .low
             .iter()
             .chain(self.high)
-            .filter(|run| is_live(&run.report))
+            .filter(|run| is_live(&run.report.engine))
         {
             let events = run.timeline.iter().flat_map(|timeline| &timeline.events);
             for fault in events.filter(|event| {

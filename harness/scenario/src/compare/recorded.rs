@@ -26,7 +26,10 @@ fn sides(prefix: &str) -> Vec<ComparisonSide> {
     assert!(sides.len() >= 3, "{prefix}");
     sides
         .into_iter()
-        .map(|(name, runs)| ComparisonSide { name, runs })
+        .map(|(name, runs)| ComparisonSide {
+            runs,
+            ..ComparisonSide::named(name)
+        })
         .collect()
 }
 

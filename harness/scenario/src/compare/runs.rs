@@ -54,18 +54,18 @@ fn side_report(side: &ComparisonSide) -> SideReport {
         name: side.name.clone(),
         ground: side.ground(),
         simulated: side.is_simulated(),
-        emulated: side.reports().any(|report| report.is_emulated()),
+        emulated: side.is_emulated(),
     }
 }
 
 fn inventory_origins(sides: &[ComparisonSide]) -> Vec<InventoryOrigin> {
     let mut origins = Vec::new();
     for (number, side) in sides.iter().enumerate() {
-        if let Some(run) = side.dry_run().filter(|run| !run.report.not_run) {
+        if let Some(inventory) = side.written_inventory() {
             origins.push(InventoryOrigin {
                 side: number,
-                cluster: run.report.cluster.clone(),
-                started_at: run.report.started_at.clone(),
+                cluster: inventory.cluster.clone(),
+                started_at: inventory.taken_at.clone(),
             });
         }
     }
@@ -78,8 +78,7 @@ impl Comparison {
     /// # Panics
     /// If there is no side.
     pub fn of(sides: &[ComparisonSide], tolerances: &Tolerances, gate: Gate) -> Self {
-        let mut names = BTreeSet::from_iter(sides.iter().flat_map(|side| side.runs.keys()));
-        names.retain(|name| *name != crate::inventory::WITHOUT_RUN);
+        let names = BTreeSet::from_iter(sides.iter().flat_map(|side| side.runs.keys()));
         let mut outcome = Self {
             sides: sides.iter().map(side_report).collect(),
             inventories: inventory_origins(sides),
@@ -292,7 +291,8 @@ impl Comparison {
             return;
         }
         let is_default = !tolerances.was_added_for(&measure.name);
-        let has_live_run = [0, other].map(|side| runs[side].iter().any(|run| is_live(&run.report)));
+        let has_live_run =
+            [0, other].map(|side| runs[side].iter().any(|run| is_live(&run.report.engine)));
         if is_default && chance::is_percentile(&measure.name) && has_live_run[0] != has_live_run[1]
         {
             self.rows.push(

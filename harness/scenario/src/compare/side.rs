@@ -3,24 +3,33 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use rehearse_nomad::inventory::{FILE, InventoryError, StoredInventory};
+use rehearse_nomad::inventory::{AgentReport, FILE, FILE_MARK, Inventory, InventoryError};
 use rehearse_nomad::measure::quantile;
+use rehearse_nomad::target::EngineInfo;
 use rehearse_nomad::timeline::{Timeline, TimelineEventKind};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::last_results::{self, LastResults};
-use crate::inventory::WITHOUT_RUN;
 use crate::report::{Report, SCHEMA, Verdict};
 use crate::scenario::Scenario;
 
-/// The runs on one side of a comparison.
-#[derive(Clone, Debug)]
+/// The runs and the inventory on one side of a comparison.
+#[derive(Clone)]
 pub struct ComparisonSide {
     /// Its name, which is its path.
     pub name: String,
     /// The runs by scenario. A scenario can have several runs.
     pub runs: BTreeMap<String, Vec<Run>>,
+    /// The inventory that was taken without a run, unless a run is newer.
+    pub(super) inventory: Option<InventoryFile>,
+}
+
+/// What the last command that was to take an inventory has left.
+#[derive(Clone)]
+pub(super) enum InventoryFile {
+    Written(Box<Inventory>),
+    NotWritten,
 }
 
 /// A run that was read from files.
@@ -75,71 +84,132 @@ pub enum SideError {
 }
 
 impl ComparisonSide {
-    /// Reads the folder of a run, a folder with such folders, a `result.json`, or the output of
+    /// Returns a side that has nothing yet.
+    pub fn named(name: impl Into<String>) -> Self {
+        Self {
+            name: name.into(),
+            runs: BTreeMap::new(),
+            inventory: None,
+        }
+    }
+
+    /// Reads the folder of a run, a folder with such folders, a `result.json`, an inventory, or the output of
     /// `rehearse run --format json`.
     pub fn read(path: &Path) -> Result<Self, SideError> {
-        let runs = if path.is_dir() {
-            read_folder(path)?
+        let mut side = Self::named(path.display().to_string());
+        if path.is_dir() {
+            side.add_folder(path)?;
         } else if path.ends_with(FILE) && last_results(&path.with_file_name(""))?.lacks_inventory {
-            vec![Run::without_result(WITHOUT_RUN)]
+            side.inventory = Some(InventoryFile::NotWritten);
         } else {
-            read_file(path)?
-        };
-        if runs.is_empty() {
+            side.add_file(path)?;
+        }
+        if side.runs.is_empty() && side.inventory.is_none() {
             return Err(SideError::Empty {
                 path: path.to_owned(),
             });
         }
-        let mut side = Self {
-            name: path.display().to_string(),
-            runs: BTreeMap::new(),
-        };
-        for run in runs {
-            let same = side.runs.entry(run.report.scenario.clone());
-            same.or_default().push(run);
-        }
         Ok(side)
     }
 
-    pub(super) fn dry_run(&self) -> Option<&Run> {
-        self.runs.get(WITHOUT_RUN)?.first()
+    fn add_file(&mut self, path: &Path) -> Result<(), SideError> {
+        let text = read_text(path)?;
+        let text = rehearse_hcl::without_mark(&text);
+        if !is_list(text) && parse_json::<Heading>(path, text)?.scenario == FILE_MARK {
+            let inventory = Inventory::parse(&path.display().to_string(), text)?;
+            self.inventory = Some(InventoryFile::Written(Box::new(inventory)));
+        } else {
+            self.add_runs(parse_runs(path, text)?);
+        }
+        Ok(())
+    }
+
+    fn add_folder(&mut self, path: &Path) -> Result<(), SideError> {
+        let result = path.join("result.json");
+        if result.is_file() {
+            return self.add_file(&result);
+        }
+
+        let last = last_results(path)?;
+        self.add_runs(recorded_runs(path, &last)?);
+        self.add_runs(unrecorded_runs(path, &last)?);
+        if last.lacks_inventory {
+            self.inventory = Some(InventoryFile::NotWritten);
+        } else if path.join(FILE).is_file() {
+            // An inventory never takes the place of verdicts, but it may know the cluster's newer state.
+            let inventory = Inventory::read(&path.join(FILE))?;
+            if self
+                .reports()
+                .all(|run| run.started_at < inventory.taken_at)
+            {
+                self.inventory = Some(InventoryFile::Written(Box::new(inventory)));
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn add_runs(&mut self, runs: impl IntoIterator<Item = Run>) {
+        for run in runs {
+            let same = self.runs.entry(run.report.scenario.clone());
+            same.or_default().push(run);
+        }
+    }
+
+    pub(super) fn written_inventory(&self) -> Option<&Inventory> {
+        match self.inventory.as_ref()? {
+            InventoryFile::Written(inventory) => Some(inventory),
+            InventoryFile::NotWritten => None,
+        }
     }
 
     /// Returns the reports of all runs.
-    pub fn reports(&self) -> impl Iterator<Item = &Report> {
+    pub(super) fn reports(&self) -> impl Iterator<Item = &Report> {
         self.runs.values().flatten().map(|run| &run.report)
     }
 
-    /// Returns the engines and architectures of all runs in one line.
-    pub fn ground(&self) -> String {
-        let all: BTreeSet<String> = self
+    /// Returns the engines and architectures of its runs and its inventory in one line.
+    pub(super) fn ground(&self) -> String {
+        let mut all = BTreeSet::new();
+        // A scenario may have been skipped without a cluster.
+        for report in self
             .reports()
-            // A scenario may have been skipped without a cluster.
             .filter(|report| !report.engine.kind.is_empty())
-            .map(|report| match report.arch_label() {
-                none if none.is_empty() => report.engine_label.clone(),
-                arch => format!("{}, {arch}", report.engine_label),
-            })
-            .collect();
+        {
+            all.insert(ground(&report.engine_label, &report.agents));
+        }
+        if let Some(inventory) = self.written_inventory() {
+            all.insert(ground(&inventory.engine.label(), &inventory.agents));
+        }
         if all.is_empty() {
             return "no cluster".to_owned();
         }
         Vec::from_iter(all).join("; ")
     }
 
-    /// Returns whether any of its runs was simulated.
-    pub fn is_simulated(&self) -> bool {
-        self.reports().any(|report| report.engine.simulated)
+    /// Returns whether any of its clusters was simulated.
+    pub(super) fn is_simulated(&self) -> bool {
+        let inventory = self.written_inventory();
+        inventory.is_some_and(|inventory| inventory.engine.simulated)
+            || self.reports().any(|report| report.engine.simulated)
+    }
+
+    /// Returns whether any of its agents was emulated.
+    pub(super) fn is_emulated(&self) -> bool {
+        let inventory = self.written_inventory();
+        inventory.is_some_and(|inventory| inventory.agents.iter().any(|agent| agent.emulated))
+            || self.reports().any(Report::is_emulated)
     }
 }
 
-fn read_folder(path: &Path) -> Result<Vec<Run>, SideError> {
-    let result = path.join("result.json");
-    if result.is_file() {
-        return read_file(&result);
+fn ground(engine: &str, agents: &[AgentReport]) -> String {
+    if agents.is_empty() {
+        return engine.to_owned();
     }
+    format!("{engine}, {}", AgentReport::arch_label(agents))
+}
 
-    let last = last_results(path)?;
+/// Returns the runs of the last command for each scenario.
+fn recorded_runs(path: &Path, last: &LastResults) -> Result<Vec<Run>, SideError> {
     let mut runs = Vec::new();
     for (scenario, folders) in &last.scenarios {
         for folder in folders {
@@ -147,24 +217,10 @@ fn read_folder(path: &Path) -> Result<Vec<Run>, SideError> {
                 .as_ref()
                 .map(|run| path.join(run).join("result.json"));
             match result.filter(|result| result.is_file()) {
-                Some(result) => runs.extend(read_file(&result)?),
+                Some(result) => runs.extend(read_runs(&result)?),
                 None => runs.push(Run::without_result(scenario)),
             }
         }
-    }
-    runs.extend(unrecorded_runs(path, &last)?);
-
-    let inventory = path.join(FILE);
-    if last.lacks_inventory {
-        runs.push(Run::without_result(WITHOUT_RUN));
-    } else if inventory.is_file() {
-        // An inventory never takes the place of verdicts, but it may know the cluster's newer state.
-        let mut newer = read_file(&inventory)?;
-        newer.retain(|dry| {
-            runs.iter()
-                .all(|run| run.report.started_at < dry.report.started_at)
-        });
-        runs.extend(newer);
     }
     Ok(runs)
 }
@@ -188,7 +244,7 @@ fn unrecorded_runs(path: &Path, last: &LastResults) -> Result<Vec<Run>, SideErro
     for folder in below {
         let result = folder.join("result.json");
         if result.is_file() {
-            runs.extend(read_file(&result)?);
+            runs.extend(read_runs(&result)?);
         }
     }
     runs.retain(|run| !last.scenarios.contains_key(&run.report.scenario));
@@ -201,15 +257,16 @@ struct Heading {
     scenario: String,
 }
 
-fn read_file(path: &Path) -> Result<Vec<Run>, SideError> {
-    let text = read_text(path)?;
-    let text = text.as_str();
-    let is_many = text.trim_start().starts_with('[');
-    if !is_many && parse_json::<Heading>(path, text)?.scenario == WITHOUT_RUN {
-        let stored = StoredInventory::parse(&path.display().to_string(), text)?;
-        return Ok(vec![Run::of_inventory(stored)]);
-    }
+fn is_list(json: &str) -> bool {
+    json.trim_start().starts_with('[')
+}
 
+fn read_runs(path: &Path) -> Result<Vec<Run>, SideError> {
+    parse_runs(path, &read_text(path)?)
+}
+
+fn parse_runs(path: &Path, text: &str) -> Result<Vec<Run>, SideError> {
+    let is_many = is_list(text);
     let reports: Vec<Report> = if is_many {
         parse_json(path, text)?
     } else {
@@ -259,26 +316,6 @@ impl Run {
         }
     }
 
-    fn of_inventory(stored: StoredInventory) -> Self {
-        let empty = Self::without_result(WITHOUT_RUN);
-        let report = Report {
-            cluster: stored.cluster,
-            started_at: stored.started_at,
-            engine_label: stored.engine.label(),
-            engine: stored.engine,
-            agents: stored.agents,
-            configuration: Some(stored.configuration),
-            not_run: false,
-            findings: stored.findings,
-            inventory: stored.details,
-            ..empty.report
-        };
-        Self {
-            report,
-            timeline: None,
-        }
-    }
-
     pub(super) fn is_scheduler_soak(&self) -> bool {
         !self.report.scheduler.reached.is_empty()
     }
@@ -296,9 +333,9 @@ pub(super) fn was_busy(runs: &[Run]) -> bool {
     runs.iter().any(Run::was_busy)
 }
 
-/// Returns whether a run was on a cluster that `rehearse` did not start.
-pub(super) fn is_live(report: &Report) -> bool {
-    matches!(report.engine.kind.as_str(), "aws" | "nomad")
+/// Returns whether the engine is that of a cluster that `rehearse` did not start.
+pub(super) fn is_live(engine: &EngineInfo) -> bool {
+    matches!(engine.kind.as_str(), "aws" | "nomad")
 }
 
 /// Returns the worst verdict of several runs. One that was left out counts only if all were.

@@ -220,7 +220,9 @@ fn every_side_gets_a_column() {
 #[test]
 fn errors_in_a_report_name_the_file_and_line() {
     let folder = tempfile::tempdir().expect("a folder of our own");
-    let error = ComparisonSide::read(folder.path()).expect_err("nothing is there");
+    let error = ComparisonSide::read(folder.path())
+        .err()
+        .expect("nothing is there");
     assert!(
         error.to_string().contains("no report of a run in"),
         "{error}"
@@ -228,7 +230,8 @@ fn errors_in_a_report_name_the_file_and_line() {
     let path = folder.path().join("result.json");
     std::fs::write(&path, "{\n  \"schema\": 1,\n}").expect("it can be written");
     let error = ComparisonSide::read(folder.path())
-        .expect_err("the folder does not contain a valid report");
+        .err()
+        .expect("the folder does not contain a valid report");
     assert!(
         error
             .to_string()
@@ -239,7 +242,9 @@ fn errors_in_a_report_name_the_file_and_line() {
     newer.schema = 99;
     let with_byte_order_mark = format!("\u{feff}{}", crate::report::to_json(&newer));
     std::fs::write(&path, with_byte_order_mark).expect("it can be written");
-    let error = ComparisonSide::read(folder.path()).expect_err("it is of the future");
+    let error = ComparisonSide::read(folder.path())
+        .err()
+        .expect("it is of the future");
     assert!(error.to_string().contains("has schema 99"), "{error}");
 }
 
@@ -687,13 +692,11 @@ fn an_inventory_does_not_stand_in_for_the_runs_of_a_side() {
         "/../tests/stored/5cc14e45/inventory.json"
     );
     let inventory = ComparisonSide::read(Path::new(inventory)).unwrap();
-    let mut run = inventory.dry_run().unwrap().clone();
-    run.report.scenario = "a".to_owned();
-    run.report.verdict = Verdict::Passed;
-    let runs = ComparisonSide {
-        name: "runs".to_owned(),
-        runs: [("a".to_owned(), vec![run])].into(),
-    };
+    let mut report = report("a", 2000.0);
+    let taken = inventory.written_inventory().unwrap().clone();
+    report.engine = taken.engine.clone();
+    report.add_inventory(taken);
+    let runs = side(&[report]);
     let outcome = Comparison::of(&[runs, inventory], &Tolerances::default(), Gate::All);
     let text = outcome.to_text();
     assert!(

@@ -1,12 +1,12 @@
 //! Keeps the settings of the server that `--from` adds to a configuration with only clients from being taken for the
-//! user's. A cluster of an earlier release may have more such agents.
+//! user's.
 
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
-use rehearse_nomad::readable::{ListedAgent, NodeId};
+use rehearse_nomad::inventory::Inventory;
+use rehearse_nomad::readable::{ClusterOutline, ListedAgent, NodeId};
 use rehearse_nomad::setting::SettingPath;
 use rehearse_nomad::spec::Role;
 
-use super::Inventory;
 use crate::report::{Configuration, NotRead};
 
 const OF_AGENT: &str = "it has default settings, because `--from` has not found yours";
@@ -14,34 +14,32 @@ const OF_SERVERS: &str = "servers have default settings, because `--from` has no
 /// The parts in Raft that start with the servers' settings.
 const SET_BY_SERVERS: [&str; 2] = ["autopilot", "scheduler"];
 
-impl Inventory {
-    /// Records all that comes from these agents as not read.
-    pub(super) fn forget_made_up_agents(&mut self) {
-        let findings = self.outline.findings.iter();
-        let made_up = findings.filter(|finding| finding.kind == RunFindingKind::MadeUpAgents);
-        let names: Vec<&str> = made_up.flat_map(RunFinding::machines).collect();
+/// Records all that comes from these agents as not read.
+pub(super) fn forget_agents(outline: &ClusterOutline, inventory: &mut Inventory) {
+    let findings = outline.findings.iter();
+    let made_up = findings.filter(|finding| finding.kind == RunFindingKind::MadeUpAgents);
+    let names: Vec<&str> = made_up.flat_map(RunFinding::machines).collect();
 
-        for agent in &self.outline.agents {
-            if !names.contains(&agent.name.as_str()) {
-                continue;
-            }
-            forget(&mut self.configuration, agent);
-            let Some(details) = &mut self.details else {
-                continue;
-            };
-            match agent.node {
-                NodeId::Absent => remove(&mut details.machines, agent),
-                _ => forget(&mut details.machines, agent),
-            }
-            if agent.role == Role::Server {
+    for agent in &outline.agents {
+        if !names.contains(&agent.name.as_str()) {
+            continue;
+        }
+        forget(&mut inventory.configuration, agent);
+        let Some(details) = &mut inventory.details else {
+            continue;
+        };
+        match agent.node {
+            NodeId::Absent => remove(&mut details.machines, agent),
+            _ => forget(&mut details.machines, agent),
+        }
+        if agent.role == Role::Server {
+            details
+                .cluster
+                .retain(|key, _| !SettingPath::parse(key).is_in_any(&SET_BY_SERVERS));
+            for part in SET_BY_SERVERS {
                 details
-                    .cluster
-                    .retain(|key, _| !SettingPath::parse(key).is_in_any(&SET_BY_SERVERS));
-                for part in SET_BY_SERVERS {
-                    details
-                        .not_read
-                        .insert(part.to_owned(), OF_SERVERS.to_owned());
-                }
+                    .not_read
+                    .insert(part.to_owned(), OF_SERVERS.to_owned());
             }
         }
     }

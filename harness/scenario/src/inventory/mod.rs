@@ -1,6 +1,7 @@
-//! Everything that Nomad's API shows of how a cluster is set up. Taking it only reads.
+//! Takes and stores an [`Inventory`]: everything that Nomad's API shows of how a cluster is set up. Taking it only
+//! reads.
 //!
-//! The keys that [`Configuration`] has keep their names from configuration files. All others are named as in the API, so a
+//! The keys of its `configuration` have their names from configuration files. All others are named as in the API, so a
 //! new setting of Nomad needs no change here.
 
 pub(crate) mod flatten;
@@ -10,51 +11,45 @@ mod summary;
 mod target;
 
 use std::collections::BTreeMap;
+use std::path::Path;
 
-use rehearse_nomad::finding::RunFindingKind;
-use rehearse_nomad::inventory::InventoryDetails;
-use rehearse_nomad::readable::ClusterOutline;
+use rehearse_nomad::inventory::{FILE, Inventory};
+use rehearse_nomad::readable::ReadOnlyCluster as _;
+use rehearse_nomad::secrets::RunSecrets;
+use rehearse_nomad::setting::ValueStorage;
+use rehearse_nomad::target::Target;
 use serde_json::Value;
 
+pub use self::read::read;
 pub use self::summary::InventorySummary;
-use crate::report::{AgentReport, Configuration, Report};
-
-/// An inventory is stored as a report without steps. This is its scenario: no real one can have that name.
-pub(crate) const WITHOUT_RUN: &str = "(inventory)";
+use self::target::ReadableTarget;
+use crate::compare::LastResults;
+use crate::files::{ReportFolderError, write_whole};
+use crate::runner::hide;
 
 /// Values by their dotted paths.
 pub(crate) type Settings = BTreeMap<String, Value>;
 
-#[derive(Clone)]
-pub struct Inventory {
-    pub(crate) outline: ClusterOutline,
-    pub(crate) configuration: Configuration,
-    /// `None` for simulated agents.
-    pub(crate) details: Option<InventoryDetails>,
+/// Takes the inventory of a cluster that scenarios can run on.
+pub async fn take(target: &dyn Target, storage: ValueStorage) -> Inventory {
+    let cluster = ReadableTarget::list(target).await;
+    let mut inventory = read(&cluster, storage).await;
+    made_up::forget_agents(cluster.outline(), &mut inventory);
+    inventory
 }
 
-impl Inventory {
-    /// Puts it into a report. That then also lists the agents which a run leaves alone.
-    pub(crate) fn add_to(self, report: &mut Report) {
-        let agents = self.outline.agents.into_iter().map(|agent| AgentReport {
-            name: agent.name,
-            role: agent.role,
-            arch: agent.arch,
-            emulated: agent.emulated,
-        });
-        report.agents = agents.collect();
-        let mut findings = self.outline.findings;
-        if report.all(RunFindingKind::Original).next().is_some() {
-            findings.retain(|finding| finding.kind != RunFindingKind::Original);
-        }
-        report
-            .findings
-            .retain(|finding| finding.kind != RunFindingKind::Machine);
-        findings.retain(|finding| {
-            finding.kind == RunFindingKind::Machine || !report.findings.contains(finding)
-        });
-        report.findings.append(&mut findings);
-        report.configuration = Some(self.configuration);
-        report.inventory = self.details;
-    }
+/// Writes an inventory into a report directory, without these secrets.
+pub fn store(
+    mut inventory: Inventory,
+    reports: &Path,
+    mut secrets: RunSecrets,
+) -> Result<InventorySummary, ReportFolderError> {
+    secrets.add_all(&inventory.tokens);
+    hide::in_inventory(&secrets, &mut inventory);
+
+    let file = reports.join(FILE);
+    let summary = InventorySummary::of(&inventory, &file);
+    write_whole(&file, &inventory.into_json())?;
+    LastResults::record_inventory(reports)?;
+    Ok(summary)
 }

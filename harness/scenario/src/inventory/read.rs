@@ -5,18 +5,19 @@ use futures::{StreamExt as _, stream};
 use rehearse_nomad::agent_config;
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::client::{ReadOnlyApi, segment};
-use rehearse_nomad::inventory::{CountedNode, InventoryDetails, NodeCapacity, NodeGroupStates};
+use rehearse_nomad::inventory::{
+    CountedNode, Inventory, InventoryDetails, NodeCapacity, NodeGroupStates,
+};
 use rehearse_nomad::readable::{AGENTS_AT_ONCE, ListedAgent, NodeId, ReadOnlyCluster};
 use rehearse_nomad::setting::ValueStorage;
-use rehearse_nomad::target::Target;
+use rehearse_nomad::timeline;
 use serde_json::{Value, json};
 use tokio::sync::Semaphore;
 
+use super::Settings;
 use super::flatten::{flatten, of_machine};
-use super::target::ReadableTarget;
-use super::{Inventory, Settings};
 use crate::guard::FaultMark;
-use crate::report::{Answer, Configuration};
+use crate::report::{AgentReport, Answer, Configuration};
 
 /// Something that is stored in Raft.
 struct Part {
@@ -55,49 +56,56 @@ const PARTS: [Part; 4] = [
     },
 ];
 
-impl Inventory {
-    pub async fn take(target: &dyn Target, storage: ValueStorage) -> Self {
-        let mut inventory = Self::read(&ReadableTarget::list(target).await, storage).await;
-        inventory.forget_made_up_agents();
-        inventory
-    }
+/// What does not respond is recorded as not read.
+pub async fn read(cluster: &dyn ReadOnlyCluster, storage: ValueStorage) -> Inventory {
+    let outline = cluster.outline();
+    let servers = &Semaphore::new(ReadOnlyApi::AT_ONCE);
+    let mut answers: Vec<_> = stream::iter(0..outline.agents.len())
+        .map(|index| async move { (index, read_agent(cluster, index, servers, storage).await) })
+        .buffer_unordered(AGENTS_AT_ONCE)
+        .collect()
+        .await;
+    answers.sort_by_key(|(index, _)| *index);
+    let (known, rest, nodes, capacities): (_, _, Vec<_>, Vec<_>) =
+        answers.into_iter().map(|(_, answers)| answers).collect();
 
-    /// What does not respond is recorded as not read.
-    pub async fn read(cluster: &dyn ReadOnlyCluster, storage: ValueStorage) -> Self {
-        let outline = cluster.outline().clone();
-        let servers = &Semaphore::new(ReadOnlyApi::AT_ONCE);
-        let mut answers: Vec<_> = stream::iter(0..outline.agents.len())
-            .map(|index| async move { (index, read_agent(cluster, index, servers, storage).await) })
-            .buffer_unordered(AGENTS_AT_ONCE)
-            .collect()
-            .await;
-        answers.sort_by_key(|(index, _)| *index);
-        let (known, rest, nodes, capacities): (_, _, Vec<_>, Vec<_>) =
-            answers.into_iter().map(|(_, answers)| answers).collect();
-        let mut details = None;
-        if !outline.engine.simulated {
-            let down = outline.down.iter().filter(|node| !node.is_gone);
-            let nodes = nodes
-                .into_iter()
-                .flatten()
-                .chain(down.map(CountedNode::down));
-            let capacities = outline.agents.iter().zip(capacities);
-            details = Some(InventoryDetails {
-                capacity: capacities
-                    .filter_map(|(agent, capacity)| Some((agent.name.clone(), capacity?)))
-                    .collect(),
-                machines: by_agent(&outline.agents, rest),
-                down: outline.down.iter().map(|node| node.name.clone()).collect(),
-                nodes: NodeGroupStates::count(nodes),
-                without_agent: outline.without_agent.clone(),
-                ..read_parts(cluster, storage).await
-            });
-        }
-        Self {
-            configuration: by_agent(&outline.agents, known),
-            details,
-            outline,
-        }
+    let mut details = None;
+    if !outline.engine.simulated {
+        let down = outline.down.iter().filter(|node| !node.is_gone);
+        let nodes = nodes
+            .into_iter()
+            .flatten()
+            .chain(down.map(CountedNode::down));
+        let capacities = outline.agents.iter().zip(capacities);
+        details = Some(InventoryDetails {
+            capacity: capacities
+                .filter_map(|(agent, capacity)| Some((agent.name.clone(), capacity?)))
+                .collect(),
+            machines: by_agent(&outline.agents, rest),
+            down: outline.down.iter().map(|node| node.name.clone()).collect(),
+            nodes: NodeGroupStates::count(nodes),
+            without_agent: outline.without_agent.clone(),
+            ..read_parts(cluster, storage).await
+        });
+    }
+    Inventory {
+        cluster: outline.name.clone(),
+        taken_at: timeline::now(),
+        engine: outline.engine.clone(),
+        agents: outline.agents.iter().map(agent_report).collect(),
+        configuration: by_agent(&outline.agents, known),
+        findings: outline.findings.clone(),
+        details,
+        tokens: outline.secrets.clone(),
+    }
+}
+
+fn agent_report(agent: &ListedAgent) -> AgentReport {
+    AgentReport {
+        name: agent.name.clone(),
+        role: agent.role,
+        arch: agent.arch,
+        emulated: agent.emulated,
     }
 }
 

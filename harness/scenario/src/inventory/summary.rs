@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use rehearse_nomad::finding::{RunFindingKind, RunFindingSubject};
-use rehearse_nomad::inventory::NodeGroupStates;
+use rehearse_nomad::inventory::{Inventory, NodeGroupStates};
 use rehearse_nomad::readable::MachinesWithoutAgent;
 use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::EngineInfo;
@@ -12,7 +12,7 @@ use serde::Serialize;
 
 use crate::lists::first_few;
 use crate::plural::counted;
-use crate::report::{Report, Verdict};
+use crate::report::Verdict;
 
 /// How many entries of a list the text shows.
 const SHOWN_MAX: usize = 10;
@@ -45,19 +45,19 @@ struct Gap {
 }
 
 impl InventorySummary {
-    pub(crate) fn of(report: &Report, file: &Path) -> Self {
-        let details = report.inventory.as_ref();
+    pub(super) fn of(inventory: &Inventory, file: &Path) -> Self {
+        let details = inventory.details.as_ref();
         let down = details.iter().flat_map(|details| &details.down);
         let nodes = details.map(|details| details.nodes.clone());
         let without_agent = details.and_then(|details| details.without_agent.clone());
-        let not_read = gaps(report);
+        let not_read = gaps(inventory);
         let of_gaps = not_read.iter().map(|_| Verdict::Inconclusive);
         Self {
             verdict: Verdict::combine(of_gaps.chain([Verdict::Passed])),
-            cluster: report.cluster.clone(),
-            engine: report.engine.clone(),
-            servers: report.agents_of(Role::Server).count(),
-            clients: report.agents_of(Role::Client).count(),
+            cluster: inventory.cluster.clone(),
+            engine: inventory.engine.clone(),
+            servers: inventory.agents_of(Role::Server).count(),
+            clients: inventory.agents_of(Role::Client).count(),
             not_read,
             down: down.cloned().collect(),
             nodes: nodes.unwrap_or_default(),
@@ -114,20 +114,22 @@ impl Gap {
     }
 }
 
-fn gaps(report: &Report) -> Vec<Gap> {
+fn gaps(inventory: &Inventory) -> Vec<Gap> {
     let mut names = BTreeMap::new();
-    for finding in report.all(RunFindingKind::Machine) {
-        if let [
-            RunFindingSubject::Machine(agent),
-            RunFindingSubject::Machine(name),
-            ..,
-        ] = &finding.subjects[..]
+    for finding in &inventory.findings {
+        if finding.kind == RunFindingKind::Machine
+            && let [
+                RunFindingSubject::Machine(agent),
+                RunFindingSubject::Machine(name),
+                ..,
+            ] = &finding.subjects[..]
             && agent != name
         {
             names.insert(agent.as_str(), name.clone());
         }
     }
-    let (mut gaps, details) = (Vec::new(), report.inventory.as_ref());
+    let details = inventory.details.as_ref();
+    let mut gaps = Vec::new();
     for (part, why) in details.iter().flat_map(|details| &details.not_read) {
         gaps.push(Gap {
             part: part.clone(),
@@ -137,7 +139,7 @@ fn gaps(report: &Report) -> Vec<Gap> {
         });
     }
     for (part, agents) in [
-        ("configuration", report.configuration.as_ref()),
+        ("configuration", Some(&inventory.configuration)),
         ("node", details.map(|details| &details.machines)),
     ] {
         for unread in agents.iter().flat_map(|agents| &agents.not_read) {

@@ -5,6 +5,7 @@ pub(crate) mod allocations;
 pub(crate) mod assumptions;
 mod findings;
 pub(crate) mod html;
+mod inventory;
 mod json;
 pub(crate) mod junit;
 pub(crate) mod markdown;
@@ -17,7 +18,7 @@ pub(crate) mod text;
 mod verdict;
 pub mod windows;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt;
 
 use rehearse_nomad::client::types::Evaluation;
@@ -273,12 +274,7 @@ impl Report {
 
     /// Returns the agents' architecture, e.g. `s390x (emulated)`; an empty text if it is not known.
     pub fn arch_label(&self) -> String {
-        let mut labels = BTreeSet::new();
-        for agent in &self.agents {
-            let emulated = if agent.emulated { " (emulated)" } else { "" };
-            labels.insert(format!("{}{emulated}", agent.arch));
-        }
-        Vec::from_iter(labels).join(", ")
+        AgentReport::arch_label(&self.agents)
     }
 
     pub(crate) fn agents_of(&self, role: Role) -> impl Iterator<Item = &AgentReport> + Clone {

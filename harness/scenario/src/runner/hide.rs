@@ -1,6 +1,7 @@
 //! Removes a run's secrets from its results, before they are printed or written.
 
 use rehearse_nomad::finding::{RunFinding, RunFindingSubject};
+use rehearse_nomad::inventory::{Inventory, InventoryDetails};
 use rehearse_nomad::secrets::RunSecrets;
 
 use crate::report::{Configuration, Report};
@@ -61,13 +62,25 @@ pub(super) fn in_report(secrets: &RunSecrets, report: &mut Report) {
         in_configuration(secrets, configuration);
     }
     if let Some(details) = &mut report.inventory {
-        in_configuration(secrets, &mut details.machines);
-        for value in details.cluster.values_mut() {
-            secrets.hide_in_json(value);
-        }
-        for why in details.not_read.values_mut() {
-            secrets.hide(why);
-        }
+        in_details(secrets, details);
+    }
+}
+
+pub(crate) fn in_inventory(secrets: &RunSecrets, inventory: &mut Inventory) {
+    in_findings(secrets, &mut inventory.findings);
+    in_configuration(secrets, &mut inventory.configuration);
+    if let Some(details) = &mut inventory.details {
+        in_details(secrets, details);
+    }
+}
+
+fn in_details(secrets: &RunSecrets, details: &mut InventoryDetails) {
+    in_configuration(secrets, &mut details.machines);
+    for value in details.cluster.values_mut() {
+        secrets.hide_in_json(value);
+    }
+    for why in details.not_read.values_mut() {
+        secrets.hide(why);
     }
 }
 

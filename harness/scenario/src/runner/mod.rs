@@ -12,7 +12,7 @@ mod folder;
 mod gauge;
 mod guarded;
 mod heartbeat;
-mod hide;
+pub(crate) mod hide;
 mod hung;
 mod inject;
 mod jobs;
@@ -32,22 +32,20 @@ mod undo;
 mod watch;
 
 use std::panic::AssertUnwindSafe;
-use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures::FutureExt as _;
 use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::inventory::Inventory;
 use rehearse_nomad::journal::JournalError;
-use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::setting::ValueStorage;
 use rehearse_nomad::target::{Capability, Target};
 use rehearse_nomad::timeline::{TimelineEventKind, TimelineRecorder, millis};
 use rehearse_nomad::{finding, spent};
 
 use self::supervisor::Supervisor;
-use crate::compare::LastResults;
-use crate::inventory::{self, Inventory};
+use crate::inventory;
 use crate::job_test::diagnosis::{self, FailureWatcher, reporting};
 use crate::report::allocations::ReportedAllocation;
 use crate::report::{AgentReport, Report, Verdict};
@@ -108,39 +106,12 @@ pub async fn skip(
     finish(report, (&recorder, &[]), request.folder, target).await
 }
 
-/// Writes an inventory into a report directory, as a report without steps.
-pub async fn store_inventory(
-    inventory: Inventory,
-    reports: &Path,
-    mut secrets: RunSecrets,
-) -> Result<inventory::InventorySummary, ReportFolderError> {
-    let outline = &inventory.outline;
-    secrets.add_all(&outline.secrets);
-    let recorder = TimelineRecorder::hiding(secrets, None);
-    let scenario = Scenario::new(inventory::WITHOUT_RUN, "how the cluster is set up");
-    let mut report = Report {
-        schema: rehearse_nomad::inventory::SCHEMA,
-        reason: Some("the cluster was only read".to_owned()),
-        cluster: outline.name.clone(),
-        engine: outline.engine.clone(),
-        engine_label: outline.engine.label(),
-        verdict: Verdict::Skipped,
-        ..Report::new(&scenario, 0, &recorder.started_at())
-    };
-    inventory.add_to(&mut report);
-    let report = finish(report, (&recorder, &[]), None, None).await;
-    let file = reports.join(rehearse_nomad::inventory::FILE);
-    write_whole(&file, &crate::report::to_json(&report))?;
-    LastResults::record_inventory(reports)?;
-    Ok(inventory::InventorySummary::of(&report, &file))
-}
-
 async fn add_inventory(report: &mut Report, taken: Option<Inventory>, target: &dyn Target) {
     let inventory = match taken {
         Some(inventory) => inventory,
-        None => Box::pin(Inventory::take(target, ValueStorage::Checksums)).await,
+        None => Box::pin(inventory::take(target, ValueStorage::Checksums)).await,
     };
-    inventory.add_to(report);
+    report.add_inventory(inventory);
 }
 
 /// Waits until a cluster is as healthy as it must be before the first step. This only reads.

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::interrupt::Interrupt;
+use rehearse_nomad::inventory::Inventory;
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::timeline::TimelineListener;
 
@@ -65,7 +66,7 @@ pub struct RunRequest {
     /// Protects what other people have on a live cluster.
     pub guard: Option<Arc<LiveRunGuard>>,
     /// That of a live cluster, from when it was attached. Otherwise the run takes its own.
-    pub inventory: Option<crate::inventory::Inventory>,
+    pub inventory: Option<Inventory>,
     /// The user's secrets. The run adds the tokens of its cluster.
     pub secrets: RunSecrets,
     /// The user's configurations that an upgrade must accept.

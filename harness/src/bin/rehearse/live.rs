@@ -396,7 +396,7 @@ impl LiveRun<'_> {
         let secrets = nomad_harness::job_test::add_job_secrets(context.secrets(), watched);
         if !self.attach.yes {
             if stores_inventory {
-                let file = session.store_inventory(self.reports, secrets).await?;
+                let file = session.store_inventory(self.reports, secrets)?;
                 listing.add("wrote", &[file.display().to_string()]);
             }
             listing.print(context.format);

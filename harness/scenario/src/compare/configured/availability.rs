@@ -20,12 +20,12 @@ const NOT_KNOWN: &str = "not known";
 impl<'a> ComparedCluster<'a> {
     /// Empty for simulated agents and older inventories.
     fn node_groups(&self) -> &'a [NodeGroupStates] {
-        self.details.map_or(&[], |details| &details.nodes)
+        self.details().map_or(&[], |details| &details.nodes)
     }
 
     /// Returns `None` unless the machines were listed.
     fn without_agent(&self) -> Option<&'a [MachinesWithoutAgent]> {
-        self.details?.without_agent.as_deref()
+        self.details()?.without_agent.as_deref()
     }
 
     /// Returns the groups that have a node which can take work, each with a description of its nodes. Without the
@@ -53,7 +53,7 @@ impl<'a> ComparedCluster<'a> {
     /// A node that was not read may be the one that takes a group's work.
     fn has_all_nodes(&self) -> bool {
         let is_placed = |agent: &ComparedAgent<'_>| !agent.is_client || agent.placement.is_some();
-        self.details
+        self.details()
             .is_some_and(|details| details.machines.not_read.is_empty())
             && self.agents.iter().all(is_placed)
     }
@@ -84,9 +84,9 @@ impl Pair<'_> {
 
     /// Returns whether the other side is the same cluster at a later time.
     fn is_baseline(&self, side: usize) -> bool {
-        let own = self.clusters[side].report;
-        let other = self.clusters[1 - side].report;
-        own.cluster == other.cluster && (&own.started_at, side) < (&other.started_at, 1 - side)
+        let own = self.clusters[side].inventory;
+        let other = self.clusters[1 - side].inventory;
+        own.cluster == other.cluster && (&own.taken_at, side) < (&other.taken_at, 1 - side)
     }
 
     fn check_node_groups(&mut self, side: usize) {

@@ -1,4 +1,4 @@
-//! Reads all that a report has stored of a cluster's settings into one map.
+//! Reads all that an inventory has of a cluster's settings into one map.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::rc::Rc;
@@ -6,15 +6,15 @@ use std::rc::Rc;
 use rehearse_hcl::duration;
 use rehearse_nomad::agent_config::{format_duration, is_reported};
 use rehearse_nomad::finding::{RunFindingKind, RunFindingSubject};
-use rehearse_nomad::inventory::{InventoryDetails, InventoryFormat};
+use rehearse_nomad::inventory::{Inventory, InventoryDetails, InventoryFormat};
 use rehearse_nomad::secrets::MASK;
 use rehearse_nomad::setting::{REDACTED, SettingPath, UNKNOWN, as_text};
 use rehearse_nomad::spec::Role;
 use serde_json::Value;
 
-use crate::compare::side::{Run, is_live};
+use crate::compare::side::is_live;
 use crate::inventory::flatten::PRESENT;
-use crate::report::{Configuration, Report};
+use crate::report::Configuration;
 
 /// The API has these in nanoseconds.
 const DURATIONS: &[&str] = &[
@@ -134,11 +134,9 @@ pub(super) struct ComparedAgent<'a> {
     pub is_client: bool,
 }
 
-/// All settings of a cluster that a report has stored, read into one map for comparison.
+/// All settings of a cluster that an inventory has, read into one map for comparison.
 pub(super) struct ComparedCluster<'a> {
-    pub report: &'a Report,
-    pub configuration: &'a Configuration,
-    pub details: Option<&'a InventoryDetails>,
+    pub inventory: &'a Inventory,
     pub is_live: bool,
     /// The version that the files of `--from` install; `None` if the cluster is no such copy.
     pub original_version: Option<Reading>,
@@ -151,37 +149,34 @@ pub(super) struct ComparedCluster<'a> {
 }
 
 impl<'a> ComparedCluster<'a> {
-    /// Returns `None` if the report has no configuration.
-    pub fn read(run: &'a Run, with_originals: bool) -> Option<Self> {
+    pub fn read(inventory: &'a Inventory, with_originals: bool) -> Self {
         let mut cluster = Self {
-            report: &run.report,
-            configuration: run.report.configuration.as_ref()?,
-            details: run.report.inventory.as_ref(),
-            is_live: is_live(&run.report),
-            original_version: super::version::of_files(run),
+            inventory,
+            is_live: is_live(&inventory.engine),
+            original_version: super::version::of_files(inventory),
             agents: vec![ComparedAgent::default()],
             settings: BTreeMap::new(),
             restored: BTreeSet::new(),
             indexes: HashMap::new(),
         };
-        cluster.add_agents(cluster.configuration, |agent| agent.has_config = true);
-        if let Some(details) = cluster.details {
+        cluster.add_agents(&inventory.configuration, |agent| agent.has_config = true);
+        if let Some(details) = cluster.details() {
             cluster.add_agents(&details.machines, |agent| agent.has_node = true);
             for (key, value) in &details.cluster {
                 cluster.add(key, &[(0, value)]);
             }
         }
         let roles = BTreeMap::from_iter(
-            run.report
+            inventory
                 .agents
                 .iter()
                 .map(|agent| (&agent.name, agent.role)),
         );
-        for unread in &cluster.configuration.not_read {
+        for unread in &inventory.configuration.not_read {
             let role = roles.get(&unread.agent).copied();
             cluster.agent(unread.agent.as_str(), role.unwrap_or(Role::Client));
         }
-        for finding in &run.report.findings {
+        for finding in &inventory.findings {
             match finding.kind {
                 RunFindingKind::Original if with_originals => cluster.restore(&finding.subjects),
                 RunFindingKind::Machine => cluster.name_machine(&finding.subjects),
@@ -191,7 +186,11 @@ impl<'a> ComparedCluster<'a> {
         for index in 0..cluster.agents.len() {
             cluster.classify(index);
         }
-        Some(cluster)
+        cluster
+    }
+
+    pub fn details(&self) -> Option<&'a InventoryDetails> {
+        self.inventory.details.as_ref()
     }
 
     fn agent(&mut self, name: &'a str, role: Role) -> &mut ComparedAgent<'a> {
@@ -320,7 +319,7 @@ impl<'a> ComparedCluster<'a> {
             keys.map(|key| self.text(key, index).map(str::to_owned));
         let nodes_have_placement = self.has_latest_format();
         let agent = &mut self.agents[index];
-        agent.version = version.unwrap_or_else(|| self.report.engine.version.clone());
+        agent.version = version.unwrap_or_else(|| self.inventory.engine.version.clone());
         agent.is_server = agent.role == Some(Role::Server) || server.as_deref() == Some("true");
         agent.is_client =
             agent.role == Some(Role::Client) || client.as_deref() == Some("true") || pool.is_some();
@@ -344,7 +343,7 @@ impl<'a> ComparedCluster<'a> {
     }
 
     pub fn has_latest_format(&self) -> bool {
-        self.details
+        self.details()
             .is_some_and(|details| details.format >= InventoryFormat::LATEST)
     }
 
@@ -364,8 +363,8 @@ impl<'a> ComparedCluster<'a> {
             SettingSource::Node => agent.has_node && (agent.has_config || agent.is_client),
             SettingSource::Raft => {
                 let mut parts = self
-                    .details
-                    .iter()
+                    .details()
+                    .into_iter()
                     .flat_map(|details| details.not_read.keys());
                 !parts.any(|part| setting.path.is_in(part))
             }

@@ -124,7 +124,7 @@ impl<'a> Judge<'a> {
         let have_names = self
             .clusters
             .iter()
-            .all(|cluster| !cluster.is_live || cluster.details.is_some());
+            .all(|cluster| !cluster.is_live || cluster.details().is_some());
         let is_placed_by_scheduler = self.setting.path.is_in("node.CSIControllerPlugins");
         is_reported.then_some(Columns {
             sides,
@@ -292,11 +292,11 @@ impl<'a> Judge<'a> {
             // The simulator reports no volumes.
             let mut sides = self.clusters.iter().zip(&columns.sides);
             return sides
-                .any(|(cluster, cells)| cluster.report.engine.simulated && is_unset(cells));
+                .any(|(cluster, cells)| cluster.inventory.engine.simulated && is_unset(cells));
         }
         self.clusters
             .iter()
-            .any(|cluster| cluster.details.is_none())
+            .any(|cluster| cluster.details().is_none())
             && self.clusters.iter().any(|cluster| !cluster.is_live)
             && self.may_be_unreported(columns)
     }

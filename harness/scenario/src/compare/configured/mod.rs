@@ -6,6 +6,7 @@ mod checksums;
 mod cluster;
 mod column;
 mod entries;
+mod inventories;
 mod judge;
 mod pair;
 mod peers;
@@ -15,21 +16,22 @@ mod version;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rehearse_nomad::finding;
+use rehearse_nomad::finding::RunFindingKind;
 use rehearse_nomad::spec::Role;
+use rehearse_nomad::time_scale::TimeScale;
 use serde::Serialize;
 
 use self::cluster::ComparedCluster;
 pub(super) use self::cluster::{BLOCKS, Reading};
+use self::inventories::Recorded;
 use self::pair::Pair;
 use super::config::{ComparedAgentConfig, ComparedSetting};
-use super::outcome::{Area, Comparison, Kind, Note, Row};
-use super::side::{ComparisonSide, Run, is_live};
+use super::outcome::{Comparison, Note, Row};
+use super::side::{ComparisonSide, is_live};
 use super::tolerance::Acceptance;
 use super::windows::{self, Span};
-use crate::inventory::WITHOUT_RUN;
 use crate::lists::first_few;
-use crate::report::{Configuration, Verdict};
+use crate::report::Configuration;
 
 const EARLIER_VERSION: &str = "an earlier version of rehearse wrote the report";
 
@@ -59,11 +61,11 @@ impl Comparison {
         self.timers = timers(sides);
         let mut keys = Keys::default();
         for other in 1..sides.len() {
-            let pairs = pairs(&sides[0], &sides[other]);
+            let pairs = inventories::pairs(&sides[0], &sides[other]);
             let mut scenarios_by_row: BTreeMap<Row, BTreeSet<&str>> = BTreeMap::new();
-            for &(scenario, here, there) in &pairs {
-                for row in self.compare_pair([here, there], other, acceptance, &mut keys) {
-                    scenarios_by_row.entry(row).or_default().insert(scenario);
+            for (scenario, pair) in &pairs {
+                for row in self.compare_pair(pair, other, acceptance, &mut keys) {
+                    scenarios_by_row.entry(row).or_default().insert(*scenario);
                 }
             }
             for (mut row, scenarios) in scenarios_by_row {
@@ -86,29 +88,25 @@ impl Comparison {
 
     fn compare_pair(
         &self,
-        runs: [&Run; 2],
+        pair: &[Recorded<'_>; 2],
         other: usize,
         acceptance: &Acceptance,
         keys: &mut Keys,
     ) -> Vec<Row> {
         let labels = &[self.label(0), self.label(other)];
-        // Against a plain local cluster, what has really run counts.
-        let with_originals = runs.iter().all(|run| {
-            is_live(&run.report)
-                || run
-                    .report
-                    .findings
-                    .iter()
-                    .any(|found| found.kind == finding::RunFindingKind::Original)
-        });
-        let [Some(here), Some(there)] = runs.map(|run| ComparedCluster::read(run, with_originals))
-        else {
-            return runs
-                .into_iter()
-                .zip(labels)
-                .filter_map(|(run, label)| missing_configuration(run, label))
+        let [Ok(here), Ok(there)] = pair else {
+            let sides = pair.iter().zip(labels);
+            return sides
+                .filter_map(|(side, label)| Some(side.as_ref().err()?.row(label)))
                 .collect();
         };
+        // Against a plain local cluster, what has really run counts.
+        let with_originals = [here, there].iter().all(|inventory| {
+            let mut findings = inventory.findings.iter();
+            is_live(&inventory.engine)
+                || findings.any(|found| found.kind == RunFindingKind::Original)
+        });
+        let [here, there] = [here, there].map(|side| ComparedCluster::read(side, with_originals));
         keys.restored
             .extend(here.restored.union(&there.restored).cloned());
         let clusters = &mut [here, there];
@@ -126,66 +124,9 @@ impl Comparison {
     }
 }
 
-fn missing_configuration(run: &Run, label: &str) -> Option<Row> {
-    let (kind, why) = match (&run.report.configuration, run.report.verdict) {
-        (Some(_), _) => return None,
-        _ if run.report.scenario == WITHOUT_RUN => (
-            Kind::NotRead,
-            format!("in {label}: the last command that was to take an inventory has written none"),
-        ),
-        _ if run.report.not_run => (Kind::LeftOut, format!("it did not run in {label}")),
-        (None, Verdict::Skipped) => (Kind::LeftOut, format!("it was skipped in {label}")),
-        (None, _) => (Kind::NotRecorded, format!("in {label}: {EARLIER_VERSION}")),
-    };
-    Some(Row::new(kind, Area::Configuration, "configuration and timers").because(why))
-}
-
-/// Returns the runs whose clusters are compared: those of each scenario, which may have its own settings. A dry run has
-/// no scenario, and is compared with the other side's most usual cluster.
-fn pairs<'s>(
-    here: &'s ComparisonSide,
-    there: &'s ComparisonSide,
-) -> Vec<(&'s str, &'s Run, &'s Run)> {
-    if here.dry_run().or(there.dry_run()).is_some() {
-        let [here, there] = [here, there].map(|side| side.dry_run().or_else(|| most_usual(side)));
-        return Vec::from_iter(here.zip(there).map(|(here, there)| ("", here, there)));
-    }
-    let scenarios = here.runs.iter();
-    scenarios
-        .filter_map(|(name, runs)| Some((name.as_str(), best(runs)?, best(there.runs.get(name)?)?)))
-        .collect()
-}
-
-fn most_usual(side: &ComparisonSide) -> Option<&Run> {
-    let runs = side.runs.values().filter_map(|runs| best(runs));
-    runs.clone().max_by_key(|run| {
-        let own = &run.report.configuration;
-        (
-            own.is_some(),
-            runs.clone()
-                .filter(|other| other.report.configuration == *own)
-                .count(),
-        )
-    })
-}
-
-/// Returns the newest run with a configuration, or else the newest one.
-fn best(runs: &[Run]) -> Option<&Run> {
-    runs.iter()
-        .max_by_key(|run| (run.report.configuration.is_some(), &run.report.started_at))
-}
-
-/// Returns the times that follow from each side's timers, from its first run with a configuration; empty if
-/// there is none.
+/// Returns the times that follow from each side's timers.
 fn timers(sides: &[ComparisonSide]) -> Vec<TimerRow> {
-    let sides = sides.iter().map(|side| {
-        let report = side.reports().find(|report| report.configuration.is_some());
-        let configuration = report.and_then(|report| report.configuration.as_ref());
-        let agents = configuration.map(first_agents);
-        let scale = report.map(|report| report.engine.time_scale);
-        (agents.unwrap_or_default(), scale.unwrap_or_default())
-    });
-    let (agents, scales): (Vec<_>, Vec<_>) = sides.unzip();
+    let (agents, scales): (Vec<_>, Vec<_>) = sides.iter().map(timer_settings).unzip();
     let all: Vec<&[ComparedAgentConfig]> = agents.iter().map(Vec::as_slice).collect();
     let mut rows = Vec::new();
     for (rule, spans) in windows::predict_for_sides(&all) {
@@ -199,6 +140,21 @@ fn timers(sides: &[ComparisonSide]) -> Vec<TimerRow> {
         });
     }
     rows
+}
+
+/// Returns the agents and the time scale of a side's inventory, or else of its first run with a configuration.
+fn timer_settings(side: &ComparisonSide) -> (Vec<ComparedAgentConfig>, TimeScale) {
+    if let Some(inventory) = side.written_inventory() {
+        return (
+            first_agents(&inventory.configuration),
+            inventory.engine.time_scale,
+        );
+    }
+    let of_run = side.reports().find_map(|report| {
+        let agents = first_agents(report.configuration.as_ref()?);
+        Some((agents, report.engine.time_scale))
+    });
+    of_run.unwrap_or_default()
 }
 
 /// Returns the first agent of each role, whose timers stand for all.

@@ -44,7 +44,7 @@ impl Pair<'_> {
     pub fn has_whole_inventories(&self) -> bool {
         self.clusters
             .iter()
-            .all(|cluster| cluster.details.is_some())
+            .all(|cluster| cluster.details().is_some())
     }
 
     pub fn kind_of_difference(&self, key: &str) -> Kind {
@@ -65,12 +65,12 @@ impl Pair<'_> {
         for (cluster, label) in self.clusters.iter().zip(self.labels) {
             self.add_unread_agents(
                 "configuration",
-                &cluster.configuration.not_read,
+                &cluster.inventory.configuration.not_read,
                 cluster,
                 label,
             );
-            match cluster.details {
-                None if cluster.report.engine.simulated => {
+            match cluster.details() {
+                None if cluster.inventory.engine.simulated => {
                     self.add(
                         Kind::NotComparable,
                         BEYOND_MAIN_CONFIG,
@@ -141,6 +141,7 @@ impl Pair<'_> {
         for (cluster, label) in clusters.iter().zip(self.labels) {
             let groups = Vec::from_iter(
                 cluster
+                    .inventory
                     .configuration
                     .agents
                     .iter()
@@ -198,7 +199,7 @@ impl Pair<'_> {
         let [scale, other_scale] = self
             .clusters
             .each_ref()
-            .map(|cluster| cluster.report.engine.time_scale);
+            .map(|cluster| cluster.inventory.engine.time_scale);
         if scale != other_scale {
             let why = format!(
                 "the sides' timers ran at different time scales ({scale} and {other_scale})"
@@ -208,7 +209,7 @@ impl Pair<'_> {
         let [here, there] = self
             .clusters
             .each_ref()
-            .map(|cluster| first_agents(cluster.configuration));
+            .map(|cluster| first_agents(&cluster.inventory.configuration));
         for (rule, spans) in windows::predict_for_sides(&[&here, &there]) {
             match spans[..] {
                 [Some(Some(here)), Some(Some(there))] => {

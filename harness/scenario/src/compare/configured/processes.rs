@@ -2,12 +2,12 @@
 //! ports of one machine, and must not use its Docker engine. A report does not name its target, so these
 //! settings are recognised by their values. Any other value was set by the user, and is compared.
 
+use rehearse_nomad::inventory::Inventory;
 use rehearse_nomad::spec::Role;
 
 use super::cluster::ComparedCluster;
 use super::column::Cell;
 use crate::compare::defaults::default_of;
-use crate::report::Report;
 
 const DRIVERS: &str = "client.options.driver.allowlist";
 const DRIVERS_OF_PROCESSES: &str = "raw_exec,mock_driver";
@@ -26,10 +26,10 @@ pub(super) fn has_own_value(
         (DRIVERS, true) => Some(DRIVERS_OF_PROCESSES.to_owned()),
         (DRIVERS, false) => Some(DRIVERS_OF_CONTAINERS.to_owned()),
         (FIRST_PORT, true) => {
-            ports_of(cluster.report, client.name).map(|(first, _)| first.to_string())
+            ports_of(cluster.inventory, client.name).map(|(first, _)| first.to_string())
         }
         (LAST_PORT, true) => {
-            ports_of(cluster.report, client.name).map(|(_, last)| last.to_string())
+            ports_of(cluster.inventory, client.name).map(|(_, last)| last.to_string())
         }
         _ => default_of(key).map(|port| port.to_string()),
     };
@@ -37,8 +37,8 @@ pub(super) fn has_own_value(
 }
 
 /// Returns the first and the last port of a client's share of Nomad's default range.
-fn ports_of(report: &Report, client: &str) -> Option<(u64, u64)> {
-    let clients = report.agents_of(Role::Client);
+fn ports_of(inventory: &Inventory, client: &str) -> Option<(u64, u64)> {
+    let clients = inventory.agents_of(Role::Client);
     let (index, _) = (0..)
         .zip(clients.clone())
         .find(|(_, agent)| agent.name.as_str() == client)?;

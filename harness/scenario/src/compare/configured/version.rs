@@ -3,15 +3,15 @@
 use std::collections::BTreeSet;
 
 use rehearse_nomad::finding::{RunFindingKind, RunFindingSubject};
+use rehearse_nomad::inventory::Inventory;
 use rehearse_nomad::setting::as_text;
 
 use super::cluster::{ComparedCluster, Reading};
-use crate::compare::side::Run;
 
 const KEY: &str = "version";
 
-pub(super) fn of_files(run: &Run) -> Option<Reading> {
-    let mut findings = run.report.findings.iter();
+pub(super) fn of_files(inventory: &Inventory) -> Option<Reading> {
+    let mut findings = inventory.findings.iter();
     let finding = findings.find(|finding| finding.kind == RunFindingKind::OriginalVersion)?;
     Some(match &finding.subjects[..] {
         [

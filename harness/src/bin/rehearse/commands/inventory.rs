@@ -9,10 +9,10 @@ use nomad_harness::runs::ReportLock;
 use rehearse_live::attach::ReadableCluster;
 use rehearse_nomad::directory::{AgentDirectory, MaybeStale};
 use rehearse_nomad::exit::Exit;
+use rehearse_nomad::inventory::Inventory;
 use rehearse_nomad::setting::ValueStorage;
 use rehearse_scenario::compare::LastResults;
-use rehearse_scenario::inventory::Inventory;
-use rehearse_scenario::runner;
+use rehearse_scenario::inventory;
 
 use crate::context::{Context, variable};
 use crate::live::{MachineArgs, Where};
@@ -62,16 +62,15 @@ pub async fn run(args: InventoryArgs, context: &Context) -> Result<ExitCode, Fai
         Where::Aws => {
             let search = args.machines.search(false)?;
             let cluster = ReadableCluster::on_aws(&search, &operator).await?;
-            Inventory::read(&cluster, args.storage()).await
+            inventory::read(&cluster, args.storage()).await
         }
         Where::Nomad => {
             let cluster = ReadableCluster::of_address(&operator).await?;
-            Inventory::read(&cluster, args.storage()).await
+            inventory::read(&cluster, args.storage()).await
         }
         Where::Docker | Where::Process => read_local(&args, context).await?,
     };
-    let summary = runner::store_inventory(inventory, &args.report, context.secrets())
-        .await
+    let summary = inventory::store(inventory, &args.report, context.secrets())
         .map_err(Failure::environment)?;
     match context.format {
         OutputFormat::Json => output::json(&summary),
@@ -97,7 +96,7 @@ async fn read_local(args: &InventoryArgs, context: &Context) -> Result<Inventory
     match context.open(&name).await {
         Ok(cluster) => {
             wait_for_failover(&AgentDirectory::of(&cluster)).await;
-            Ok(Inventory::take(&cluster, args.storage()).await)
+            Ok(inventory::take(&cluster, args.storage()).await)
         }
         Err(failure)
             if variable("NOMAD_ADDR").is_some() && !context.root().cluster(&name).exists() =>

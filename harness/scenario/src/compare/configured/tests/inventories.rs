@@ -10,18 +10,17 @@ use rehearse_jobspec::config::keys::Key;
 use rehearse_nomad::agent_config::{originals, parse_agent_self};
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::finding::{self, RunFindingSubject};
-use rehearse_nomad::inventory::{InventoryDetails, InventoryFormat};
+use rehearse_nomad::inventory::{Inventory, InventoryDetails, InventoryFormat};
 use rehearse_nomad::setting::{SettingPath, ValueStorage};
 use rehearse_nomad::spec::{Adopted, AgentName, Role, Substitution};
 use serde_json::{Value, json};
 
 use crate::compare::outcome::{Kind, Row};
-use crate::compare::side::{ComparisonSide, Run};
+use crate::compare::side::{ComparisonSide, InventoryFile};
 use crate::compare::{Comparison, Gate, Tolerances};
-use crate::inventory::WITHOUT_RUN;
 use crate::inventory::flatten::{flatten, of_machine};
+use crate::report::Configuration;
 use crate::report::schema::schema_errors;
-use crate::report::{Configuration, Verdict};
 
 pub(super) const LIVE: &str = "aws";
 const LOCAL: &str = "binary";
@@ -52,11 +51,11 @@ fn set(responses: &mut Value, pointer: &str, value: Value) {
 }
 
 /// Returns the inventory of clients that gave these responses. The first also has those about the cluster.
-pub(super) fn inventory(kind: &str, clients: &[Value]) -> Run {
+pub(super) fn inventory(kind: &str, clients: &[Value]) -> Inventory {
     stored_as(ValueStorage::Checksums, kind, clients)
 }
 
-pub(super) fn stored_as(storage: ValueStorage, kind: &str, clients: &[Value]) -> Run {
+pub(super) fn stored_as(storage: ValueStorage, kind: &str, clients: &[Value]) -> Inventory {
     let (mut main, mut rest, mut findings) = (Vec::new(), Vec::new(), Vec::new());
     for (number, responses) in (1..).zip(clients) {
         let name = AgentName::new(Role::Client, number);
@@ -81,9 +80,13 @@ pub(super) fn stored_as(storage: ValueStorage, kind: &str, clients: &[Value]) ->
         }
     }
     let parts = ["scheduler", "autopilot", "namespace", "node_pool"];
-    let mut report = crate::compare::tests::report(WITHOUT_RUN, 2000.0);
-    report.engine.kind = kind.to_owned();
-    report.configuration = Some(Configuration::of(main));
+    let mut inventory = Inventory {
+        findings,
+        configuration: Configuration::of(main),
+        ..Inventory::default()
+    };
+    inventory.engine.kind = kind.to_owned();
+    inventory.engine.version = "1.8.3".to_owned();
     let details = InventoryDetails {
         cluster: flatten(
             &Value::from_iter(parts.map(|part| (part, clients[0][part].clone()))),
@@ -92,12 +95,8 @@ pub(super) fn stored_as(storage: ValueStorage, kind: &str, clients: &[Value]) ->
         machines: Configuration::of(rest),
         ..InventoryDetails::default()
     };
-    report.findings = findings;
-    report.inventory = Some(details);
-    Run {
-        report,
-        timeline: None,
-    }
+    inventory.details = Some(details);
+    inventory
 }
 
 /// Returns the same clients on machines with other names.
@@ -109,20 +108,32 @@ fn replaced(clients: &[Value]) -> Vec<Value> {
     clients
 }
 
-pub(super) fn outcome(runs: [&Run; 2], added: &[&str], gate: Gate) -> Comparison {
+pub(super) fn outcome([first, second]: [&Inventory; 2], added: &[&str], gate: Gate) -> Comparison {
+    let sides = [("a", first), ("b", second)].map(|(name, inventory)| ComparisonSide {
+        inventory: Some(InventoryFile::Written(Box::new(inventory.clone()))),
+        ..ComparisonSide::named(name)
+    });
+    compare_sides(&sides, added, gate)
+}
+
+fn compare_sides(sides: &[ComparisonSide], added: &[&str], gate: Gate) -> Comparison {
     let mut tolerances = Tolerances::default();
     for text in added {
         tolerances.add(text).unwrap();
     }
-    let sides = [("a", runs[0]), ("b", runs[1])].map(|(name, run)| ComparisonSide {
-        name: name.to_owned(),
-        runs: [(run.report.scenario.clone(), vec![run.clone()])].into(),
-    });
-    Comparison::of(&sides, &tolerances, gate)
+    Comparison::of(sides, &tolerances, gate)
+}
+
+/// Returns a side with one run, which has taken this inventory and measured this time.
+fn side_with_run(inventory: &Inventory, leaderless_ms: f64) -> ComparisonSide {
+    let mut report = crate::compare::tests::report("failover", leaderless_ms);
+    report.engine = inventory.engine.clone();
+    report.add_inventory(inventory.clone());
+    crate::compare::tests::side(&[report])
 }
 
 /// Compares with a live cluster of any size.
-fn against_live(first: &Run, live: &[Value]) -> Comparison {
+fn against_live(first: &Inventory, live: &[Value]) -> Comparison {
     outcome(
         [first, &inventory(LIVE, live)],
         &["clients=free"],
@@ -458,8 +469,7 @@ fn a_controller_may_move_but_a_pool_must_keep_a_node() {
 
 #[test]
 fn a_bare_wildcard_accepts_no_setting() {
-    let mut runs = runs_with(Kind::Drift);
-    runs.iter_mut().for_each(|run| run.report.measures.clear());
+    let runs = inventories_with(Kind::Drift);
     assert_eq!(
         outcome(runs.each_ref(), &["*=free"], Gate::All).exit(),
         Exit::Findings
@@ -566,11 +576,11 @@ fn a_local_copy_has_the_settings_that_it_has_dropped() {
     };
     let plain = [RECORDED.clone()];
     let mut local = inventory(LOCAL, &plain);
-    local.report.findings = originals::findings(&[agent], &[]);
+    local.findings = originals::findings(&[agent], &[]);
     let same = against_live(&local, &[live]);
     assert_eq!(same.exit(), Exit::Passed, "{}", same.to_text());
     assert!(subjects(&same, Kind::Redacted).contains(&"consul.token".to_owned()));
-    assert!(!json!(local.report.findings).to_string().contains("hunter2"));
+    assert!(!json!(local.findings).to_string().contains("hunter2"));
     let lost = keys(&against_live(&local, &plain), Kind::Drift);
     for key in [
         "consul.token",
@@ -636,7 +646,7 @@ fn what_the_first_format_lacks_is_no_drift() {
     ])];
     let expected = ["client.meta.Name", "client.network_interface"];
     assert_eq!(keys(&against_live(&old, &new), Kind::Drift), expected);
-    old.report.inventory.as_mut().unwrap().format = InventoryFormat::first();
+    old.details.as_mut().unwrap().format = InventoryFormat::first();
     assert_eq!(
         subjects(&against_live(&old, &new), Kind::NotComparable),
         expected
@@ -696,8 +706,8 @@ fn the_printed_block_accepts_the_differences_and_no_others() {
     );
 }
 
-/// Returns two runs whose comparison has a row of a kind.
-fn runs_with(kind: Kind) -> [Run; 2] {
+/// Returns two inventories whose comparison has a row of a kind. Only runs can have one of [`Kind::Chance`].
+fn inventories_with(kind: Kind) -> [Inventory; 2] {
     let mut clients = vec![client(&[]); 3];
     match kind {
         Kind::Outlier => set(&mut clients[0], "/agent/Client/GCMaxAllocs", json!(7)),
@@ -720,12 +730,11 @@ fn runs_with(kind: Kind) -> [Run; 2] {
     }
     let mut second = inventory(LIVE, &clients);
     match kind {
-        Kind::Chance => second.report.measures[0].value = 5000.0,
         Kind::NotRead => {
-            second.report.inventory.as_mut().unwrap().not_read =
+            second.details.as_mut().unwrap().not_read =
                 [("scheduler".into(), "HTTP 500".into())].into()
         }
-        Kind::NotRecorded => second.report.inventory = None,
+        Kind::NotRecorded => second.details = None,
         _ => {}
     }
     [first, second]
@@ -746,15 +755,18 @@ fn each_kind_of_row_agrees_with_each_gate_in_every_output() {
         (Kind::LeftOut, "no differences", &[0, 0, 31, 0]),
     ] {
         let gates = [Gate::Verdicts, Gate::All];
-        let cases = ["failover", WITHOUT_RUN]
+        let cases = [true, false]
             .into_iter()
-            .flat_map(|scenario| gates.map(|gate| (scenario, gate)));
-        for ((scenario, gate), &code) in cases.zip(codes) {
-            let mut runs = runs_with(kind);
-            for run in &mut runs {
-                (run.report.scenario, run.report.verdict) = (scenario.to_owned(), Verdict::Passed);
-            }
-            let outcome = outcome(runs.each_ref(), &["clients=free"], gate);
+            .flat_map(|with_runs| gates.map(|gate| (with_runs, gate)));
+        for ((with_runs, gate), &code) in cases.zip(codes) {
+            let [first, second] = &inventories_with(kind);
+            let outcome = if with_runs {
+                let time = if kind == Kind::Chance { 5000.0 } else { 2000.0 };
+                let sides = [side_with_run(first, 2000.0), side_with_run(second, time)];
+                compare_sides(&sides, &["clients=free"], gate)
+            } else {
+                outcome([first, second], &["clients=free"], gate)
+            };
             let (answer, text, page) = (
                 outcome.answer(),
                 outcome.to_detailed_text(),
@@ -798,9 +810,9 @@ fn each_kind_of_row_agrees_with_each_gate_in_every_output() {
 
 #[test]
 fn every_output_says_which_cluster_an_inventory_is_of_and_when_it_was_taken() {
-    let mut runs = runs_with(Kind::LeftOut);
-    runs[1].report.cluster = "elsewhere".to_owned();
-    runs[1].report.started_at = "2026-03-04T05:06:07.123Z".to_owned();
+    let mut runs = inventories_with(Kind::LeftOut);
+    runs[1].cluster = "elsewhere".to_owned();
+    runs[1].taken_at = "2026-03-04T05:06:07.123Z".to_owned();
     let outcome = outcome(runs.each_ref(), &[], Gate::All);
     let page = outcome.to_html();
     for output in [&outcome.to_text(), &outcome.to_markdown(), &page] {
@@ -816,11 +828,9 @@ fn every_output_says_which_cluster_an_inventory_is_of_and_when_it_was_taken() {
 
 #[test]
 fn simulated_agents_do_not_vouch_for_a_live_cluster() {
-    let [mut simulated, live] = runs_with(Kind::NotComparable);
-    (
-        simulated.report.engine.simulated,
-        simulated.report.inventory,
-    ) = (true, None);
+    let [mut simulated, live] = inventories_with(Kind::NotComparable);
+    simulated.engine.simulated = true;
+    simulated.details = None;
     let outcome = outcome([&simulated, &live], &[], Gate::All);
     assert_eq!(outcome.exit(), Exit::Inconclusive);
 }

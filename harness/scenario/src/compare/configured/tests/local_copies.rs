@@ -2,14 +2,14 @@
 
 use rehearse_nomad::agent_config::originals;
 use rehearse_nomad::exit::Exit;
+use rehearse_nomad::inventory::Inventory;
 use serde_json::{Value, json};
 
 use super::inventories::{LIVE, client, inventory, keys, outcome};
 use crate::compare::outcome::{Kind, Row};
-use crate::compare::side::Run;
 use crate::compare::{Comparison, Gate};
 
-fn against_live(first: &Run, live: &[Value]) -> Comparison {
+fn against_live(first: &Inventory, live: &[Value]) -> Comparison {
     outcome(
         [first, &inventory(LIVE, live)],
         &["clients=free"],
@@ -28,12 +28,10 @@ fn running(version: &str, cni_path: &str) -> Value {
     ])
 }
 
-fn copy(files: Option<&str>, clients: &[Value]) -> Run {
+fn copy(files: Option<&str>, clients: &[Value]) -> Inventory {
     let version = files.map(|version| version.parse().unwrap());
     let mut run = inventory("binary", clients);
-    run.report
-        .findings
-        .push(originals::version(version.as_ref()));
+    run.findings.push(originals::version(version.as_ref()));
     run
 }
 

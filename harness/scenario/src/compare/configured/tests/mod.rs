@@ -13,7 +13,7 @@ use super::super::json::Drift;
 use super::super::tests::{compare, compared, reason_not_compared, report, side};
 use super::pair::NEVER_IN_REPORTS;
 use super::*;
-use crate::report::{AgentReport, Configured, NotRead, Report};
+use crate::report::{AgentReport, Configured, NotRead, Report, Verdict};
 
 /// Returns the configuration of three servers and a client, with these settings in addition to the usual
 /// ones.

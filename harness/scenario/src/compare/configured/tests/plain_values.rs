@@ -90,7 +90,7 @@ fn drift_shows_each_value_that_a_side_has() {
 fn the_checksums_of_earlier_releases_are_understood() {
     let clients = [client(&[("/node/Meta/connect.log_level", json!("info"))])];
     let mut old = inventory(LIVE, &clients);
-    let details = old.report.inventory.as_mut().unwrap();
+    let details = old.details.as_mut().unwrap();
     details.format = InventoryFormat::first();
     details.machines.agents[0].settings.insert(
         "node.Meta.connect.log_level".to_owned(),
