@@ -58,6 +58,12 @@ pub enum TimelineEventKind {
     Stalled,
     /// Any other information.
     Note,
+    /// The likely cause of a failure, while the step still waits. It is stored as a note.
+    #[serde(rename = "note", skip_deserializing)]
+    Suspected,
+    /// How far a long step is. It is stored as a note.
+    #[serde(rename = "note", skip_deserializing)]
+    Progress,
 }
 
 /// An event on the timeline of a run.
@@ -249,6 +255,16 @@ mod tests {
             .map(|event| event.detail)
             .collect();
         assert_eq!(details, ["first", "second"]);
+    }
+
+    #[test]
+    fn suspicions_and_progress_are_stored_as_notes() {
+        for kind in [TimelineEventKind::Suspected, TimelineEventKind::Progress] {
+            let stored = serde_json::to_value(kind).expect("a word");
+            assert_eq!(stored, "note");
+            let back: TimelineEventKind = serde_json::from_value(stored).expect("our own word");
+            assert_eq!(back, TimelineEventKind::Note);
+        }
     }
 
     #[test]

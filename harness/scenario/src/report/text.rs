@@ -33,7 +33,9 @@ pub fn live_line(
         | TimelineEventKind::RunStarted
         | TimelineEventKind::RunEnded
         | TimelineEventKind::Workload
-        | TimelineEventKind::Note => "",
+        | TimelineEventKind::Note
+        | TimelineEventKind::Suspected
+        | TimelineEventKind::Progress => "",
         TimelineEventKind::Injected | TimelineEventKind::Healed => "!",
         TimelineEventKind::LeaderSeen => "~",
         TimelineEventKind::Injecting

@@ -55,9 +55,7 @@ use crate::step::{ActiveFaults, Step, StepContext, heal_all, last_check};
 use crate::workload::StopReason;
 
 pub use crate::files::{PAGE, ReportFolderError, write_whole};
-pub use crate::job_test::diagnosis::SUSPECTED;
 pub use crate::step::inputs::UserAgentConfig;
-pub use crate::step::upgrade_check::PROGRESS;
 pub use explain::explain_start;
 pub use folder::ReportFolder;
 pub use inject::inject_and_keep;

@@ -29,8 +29,8 @@ const INSPECT_EVERY_MS: f64 = 8_000.0;
 /// How long no allocation must have become healthy before the rest count as stragglers. Twice this time must be left
 /// until their deadline, so that another cluster pays off.
 const STRAGGLES_AFTER: Duration = Duration::from_secs(30);
-/// The beginning of a note about a likely cause. The kinds of events are released, so there is none for it.
-pub const SUSPECTED: &str = "suspected: ";
+/// The beginning of the text about a likely cause.
+const SUSPECTED: &str = "suspected: ";
 
 /// Watches the user's jobs while a step waits for them, and ends the wait when the result is certain.
 pub(crate) struct FailureWatcher {
@@ -54,7 +54,7 @@ impl FailureWatcher {
         }
         for mistake in &seen.mistakes {
             context.recorder.record(
-                TimelineEventKind::Note,
+                TimelineEventKind::Suspected,
                 None,
                 format!("{SUSPECTED}{}", mistake.text),
             );
@@ -302,7 +302,7 @@ impl FailureWatcher {
             if !is_old_crash && old.is_none_or(|old| old.places != finding.places) {
                 context
                     .recorder
-                    .record(TimelineEventKind::Note, None, &finding.text);
+                    .record(TimelineEventKind::Suspected, None, &finding.text);
             }
             self.suspicions.insert(group.title(), finding);
         }

@@ -31,7 +31,6 @@ use serde_json::Value;
 
 pub(crate) use self::accepted::{AfterAccepted, OTHERS_UNTESTED, take_accepted};
 pub(crate) use self::failure_watcher::FailureWatcher;
-pub use self::failure_watcher::SUSPECTED;
 use self::history::History;
 pub(crate) use self::observe::{RunObservations, observe};
 pub(crate) use self::untested::{blocked_for_scenario, states, suspects, take_untested};

@@ -12,7 +12,7 @@ use rehearse_nomad::timeline::{self, TimelineRecorder};
 use serde_json::{Value, json};
 
 use super::refusal::{ask, without_values};
-use super::{AT_ONCE, Forecast, PROGRESS, Upgrade, one_line, some_of};
+use super::{AT_ONCE, Forecast, Upgrade, one_line, some_of};
 use crate::job::JobName;
 use crate::job::adapt::json::{list, list_mut, text};
 
@@ -90,8 +90,8 @@ fn progress<T>(
         if last.elapsed() >= PROGRESS_EVERY {
             last = Instant::now();
             let line =
-                format!("{PROGRESS}the {version} version has planned {done} of {total} jobs");
-            recorder.record(timeline::TimelineEventKind::Note, None, line);
+                format!("progress: the {version} version has planned {done} of {total} jobs");
+            recorder.record(timeline::TimelineEventKind::Progress, None, line);
         }
     }
 }

@@ -248,6 +248,3 @@ async fn try_way_back(
     }
     Ok(())
 }
-
-/// The beginning of a note on how far a long step is. The kinds of events are released, so there is none for it.
-pub const PROGRESS: &str = "progress: ";

@@ -22,7 +22,6 @@ use rehearse_scenario::job::JobTestMode;
 use rehearse_scenario::job_test::report::{JobTestTable, annotations};
 use rehearse_scenario::mutex::lock;
 use rehearse_scenario::report::{self, Report, Verdict};
-use rehearse_scenario::runner::{PROGRESS, SUSPECTED};
 
 use crate::context::Context;
 use crate::print::output::{self, OutputFormat};
@@ -107,11 +106,10 @@ impl Printer for TerminalPrinter {
         // Only suspected causes are kept if a table with all results follows.
         let is_brief = self.mode.is_app() && !self.steps.verbose;
         Some(Box::new(move |event| {
-            if event.kind == TimelineEventKind::Note
-                && [SUSPECTED, PROGRESS]
-                    .iter()
-                    .any(|start| event.detail.starts_with(start))
-            {
+            if matches!(
+                event.kind,
+                TimelineEventKind::Suspected | TimelineEventKind::Progress
+            ) {
                 return output::progress(&event.detail);
             }
             let shown = match &running_steps {
