@@ -15,6 +15,7 @@ mod own_program;
 mod progress;
 mod pull;
 mod start;
+mod start_outcome;
 mod user_job;
 
 use std::time::Duration;
@@ -27,7 +28,8 @@ pub use self::fitted_job::{FittedUserJob, flaws};
 pub use self::follow::{FollowedJobResult, follow};
 pub use self::named::{all_jobs, find_job};
 pub use self::progress::has_canaries;
-pub use self::start::{JobStartOutcome, JobsToStart, note_on_unused, verdict_with};
+pub use self::start::JobsToStart;
+pub use self::start_outcome::{JobStartOutcome, note_on_unused, verdict_with};
 pub use self::user_job::{UserJob, VariableRecipients, read_values};
 use crate::excerpt::Excerpts;
 use crate::failure::Failure;
