@@ -51,7 +51,7 @@ impl CallingProgram<'_> {
         &self,
         request: &ClusterRequest,
     ) -> Result<Arc<dyn AgentRuntime>, Failure> {
-        Ok(process::connect(request.runtime, self.environment, request.options.timeout).await?)
+        Ok(process::connect(request.runtime, self.environment, request.timeout).await?)
     }
 }
 

@@ -64,7 +64,7 @@ impl Terraform {
     ) -> Result<Vec<UserAgentConfig>, Failure> {
         let request = &test.setup.request;
         refuse_own_agents(request)?;
-        Box::pin(new.boot(self, request.options.keep, &test.host())).await
+        Box::pin(new.boot(self, request.keep, &test.host())).await
     }
 }
 

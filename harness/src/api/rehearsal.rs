@@ -8,7 +8,7 @@ use rehearse_nomad::exit::Exit;
 use rehearse_nomad::finding::RunFindingKind;
 use rehearse_scenario::job::{JobTestMode, ScenarioJobs, UserRequest};
 use rehearse_scenario::report::{self, Report, Verdict};
-use rehearse_scenario::runner::UserAgentConfig;
+use rehearse_scenario::runner::{RunRequest, UserAgentConfig};
 use rehearse_scenario::scenario::JOB_TEMPLATE;
 
 use super::job::{Job, read_all, read_entries};
@@ -349,10 +349,13 @@ impl Rehearsal {
         criteria.accepted.extend(read_entries(&self.accepted)?);
         let reporter = Reporter::open(&folder, &runs, secrets, test.clone()).judging_by(criteria);
         let options = RunOptions {
-            keep_failed: test.setup.request.options.keep,
+            each_run: RunRequest {
+                keep: test.setup.request.keep,
+                agent_files: inputs.agent_files.clone(),
+                ..RunRequest::default()
+            },
             watched: inputs.watched.as_ref(),
             allow_commands: self.allows_commands,
-            agent_files: &inputs.agent_files,
             ..RunOptions::new(&test.host(), clusters, &reporter)
         };
         let outcome = Box::pin(runs::run_all(&options, runs)).await;

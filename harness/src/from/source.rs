@@ -190,7 +190,7 @@ impl ExecutedConfiguration {
         let problem = match (started, self.coverage.problem.take()) {
             (Ok(cluster), None) if settings.as_written => return Ok(Some(cluster)),
             (Ok(cluster), doubt) => {
-                self.has_failed_cluster = doubt.is_some() && request.options.keep;
+                self.has_failed_cluster = doubt.is_some() && request.keep;
                 if !self.has_failed_cluster {
                     cluster.tear_down(&ProgressReporter::silent()).await?;
                 }
@@ -245,7 +245,7 @@ impl ExecutedConfiguration {
         request: &ClusterRequest,
         host: &CallingProgram<'_>,
     ) -> Result<(), Failure> {
-        if request.options.keep && self.has_failed_cluster {
+        if request.keep && self.has_failed_cluster {
             let (name, docker) = (&request.spec.name, self.docker.as_ref());
             tear_down(name, docker, &host.root(), &ProgressReporter::silent()).await?;
         }
@@ -296,7 +296,7 @@ impl ExecutedConfiguration {
         }
         let is_consul_unasked = request.companions.consul.is_none();
         let mut request = as_written(request, machines);
-        request.options.ephemeral |= !machines.is_kept && !request.options.keep;
+        request.ephemeral |= !machines.is_kept && !request.keep;
         let view = host.printer.view();
         let progress = brief((*view).as_ref(), machines.is_kept);
         let started = request
@@ -343,10 +343,7 @@ pub fn as_written(secured: &ClusterRequest, machines: &Arc<ConfigurationBoot>) -
     (request.spec, request.companions) = machines.cluster(&secured.spec, &secured.companions);
     if machines.runs_consul() {
         // Consul must form its own cluster first, and Nomad asks it only now and then.
-        request
-            .options
-            .timeout
-            .get_or_insert(Duration::from_secs(120));
+        request.timeout.get_or_insert(Duration::from_secs(120));
     }
     request.machines = Some(machines.clone());
     request.snapshot = None;

@@ -3,6 +3,7 @@
 
 use rehearse_scenario::job_test::report::JobOutcomes;
 use rehearse_scenario::report::Report;
+use rehearse_scenario::runner::RunRequest;
 
 use super::RunPurpose;
 use crate::host::Printer;
@@ -36,7 +37,7 @@ pub(crate) fn broken_old_versions(
     if options
         .watched
         .is_none_or(|jobs_under_test| jobs_under_test.since.is_none())
-        || options.interrupt.is_raised()
+        || options.each_run.interrupt.is_raised()
     {
         return broken;
     }
@@ -71,7 +72,7 @@ async fn run_old_versions(
         .before_change()?;
     let ids = Vec::from_iter(old.profiles().into_iter().map(|job| job.id));
     open.retain(|(job, _)| ids.contains(job));
-    if open.is_empty() || options.interrupt.is_raised() {
+    if open.is_empty() || options.each_run.interrupt.is_raised() {
         return None;
     }
     let mut runs = planned.to_vec();
@@ -93,8 +94,11 @@ async fn run_old_versions(
     )
     .judging_by(options.reporter.criteria());
     let with_old_jobs = RunOptions {
+        each_run: RunRequest {
+            interrupt: options.each_run.interrupt.clone(),
+            ..RunRequest::default()
+        },
         watched: Some(&old),
-        interrupt: options.interrupt.clone(),
         ..RunOptions::new(&options.host, options.clusters, &reporter)
     };
     let outcome = Box::pin(run_all(&with_old_jobs, runs)).await;

@@ -72,6 +72,7 @@ impl PreparedRun {
     /// Puts the jobs into a scenario. `findings` are about them, and count only if the scenario runs them.
     pub(crate) fn of(
         scenario: &Scenario,
+        each_run: &RunRequest,
         scenario_jobs: Option<ScenarioJobs>,
         findings: Vec<RunFinding>,
     ) -> Self {
@@ -79,7 +80,7 @@ impl PreparedRun {
         let mut request = RunRequest {
             may_be_secret: crate::excerpt::may_be_secret,
             findings,
-            ..RunRequest::default()
+            ..each_run.clone()
         };
         if let Some(mut scenario_jobs) = scenario_jobs {
             scenario_jobs.only_starts = scenario.name == JOB_START;

@@ -51,10 +51,13 @@ use self::risk::OnStop;
 use crate::failure::Failure;
 use crate::job_test::{JobsUnderTest, RunQueue, WrittenJobs};
 use crate::mark::MissingMark;
-use crate::runs::{Reporter, ScenarioRun};
+use crate::runs::{RepeatOptions, Reporter, ScenarioRun};
 
 /// What the user asks for, and allows, in runs on a live cluster.
 pub struct LiveRunRequest<'a> {
+    /// What all runs are given.
+    pub each_run: runner::RunRequest,
+    pub repeat_options: &'a RepeatOptions<'a>,
     pub watched: Option<&'a JobsUnderTest>,
     /// The IDs of existing jobs that a run may replace.
     pub replaceable: &'a [String],
@@ -68,14 +71,6 @@ pub struct LiveRunRequest<'a> {
     pub heal_command: &'a str,
     /// The path of the built-in program, if `NOMAD_ADDR` leads to a cluster of `rehearse up`.
     pub local_program: Option<String>,
-}
-
-/// Where the results of runs on a live cluster go.
-pub struct LiveReportOptions<'a> {
-    pub reporter: &'a Reporter,
-    pub repeat_options: &'a crate::runs::RepeatOptions<'a>,
-    pub keep_failed: bool,
-    pub interrupt: Interrupt,
 }
 
 /// A live cluster that has passed the safeguards.
@@ -317,15 +312,18 @@ impl<'a> LiveSession<'a> {
     pub async fn run_all(
         &mut self,
         runs: Vec<(ScenarioRun, PlannedRun)>,
-        reporting: &LiveReportOptions<'_>,
+        reporter: &Reporter,
+        interrupt: Interrupt,
     ) -> Result<Vec<String>, Failure> {
+        // Each scenario is planned again before it runs, and then gets it.
+        self.request.each_run.interrupt = interrupt;
         let lease = self.take_lease("run").await?;
-        let not_run = self.run_each(runs, reporting, &lease).await;
+        let not_run = self.run_each(runs, reporter, &lease).await;
         if let Some(machines) = self.cluster.machines() {
             machines.cancel_commands().await;
         }
         if let Err(error) = lease.release().await {
-            reporting.reporter.message(&lease_stays(&error.to_string()));
+            reporter.message(&lease_stays(&error.to_string()));
         }
         not_run
     }
@@ -342,7 +340,7 @@ impl<'a> LiveSession<'a> {
     async fn run_each(
         &mut self,
         runs: Vec<(ScenarioRun, PlannedRun)>,
-        reporting: &LiveReportOptions<'_>,
+        reporter: &Reporter,
         lease: &Arc<Lease>,
     ) -> Result<Vec<String>, Failure> {
         let (runs, plans): (Vec<_>, Vec<_>) = runs.into_iter().unzip();
@@ -356,12 +354,12 @@ impl<'a> LiveSession<'a> {
         let mut schedule = RunQueue::new(runs, self.request.watched);
         let mut is_restored = true;
         while is_restored
-            && !reporting.interrupt.is_raised()
+            && !self.request.each_run.interrupt.is_raised()
             && let Some(next) = schedule.next_run(|_| true)
             && let Some(shown) = plans.remove(&next.0)
         {
             is_restored = self
-                .run(next, shown, &mut schedule, reporting, lease)
+                .run(next, shown, &mut schedule, reporter, lease)
                 .await?;
         }
         let mut not_run = schedule.left();
@@ -370,7 +368,7 @@ impl<'a> LiveSession<'a> {
             not_run.insert(0, why.to_owned());
         }
         if self.survey.folder.has_changes() {
-            reporting.reporter.message(&format!(
+            reporter.message(&format!(
                 "some changes have not been undone: {}",
                 self.request.heal_command
             ));
@@ -384,20 +382,19 @@ impl<'a> LiveSession<'a> {
         (number, run): (usize, ScenarioRun),
         shown: PlannedRun,
         schedule: &mut RunQueue,
-        reporting: &LiveReportOptions<'_>,
+        reporter: &Reporter,
         lease: &Arc<Lease>,
     ) -> Result<bool, Failure> {
         self.take_census().await?;
         let mut plan = self.plan_again(&run, shown).await?;
-        plan.request.secrets.add_all(reporting.reporter.secrets());
-        let (target, reporter) = (self.target(), reporting.reporter);
+        plan.request.secrets.add_all(reporter.secrets());
+        let target = self.target();
+        let repeat_options = (self.request.repeat_options)(&[&run.scenario]);
         let request = runner::RunRequest {
             seed: run.seed,
-            folder: Some(run.folder(reporter, &(reporting.repeat_options)(&[&run.scenario]))?),
+            folder: Some(run.folder(reporter, &repeat_options)?),
             criteria: reporter.criteria(),
             is_named: run.is_named(),
-            keep_failed: reporting.keep_failed,
-            interrupt: reporting.interrupt.clone(),
             listener: reporter.printer().listener(&run.scenario.name, target),
             guard: Some(LiveRunGuard::new(lease.clone(), plan.others, plan.limits)),
             inventory: Some(self.inventory.clone()),
@@ -413,7 +410,7 @@ impl<'a> LiveSession<'a> {
             }
         };
         let may_go_on =
-            report.cluster_fit && (crate::runs::passed(&report) || !reporting.keep_failed);
+            report.cluster_fit && (crate::runs::passed(&report) || !self.request.each_run.keep);
         reporter.add(number, report);
         if let Some(machines) = self.cluster.machines() {
             // Undoes what the run itself could not: e.g. a stop that AWS refused at first, or a process that was

@@ -247,7 +247,12 @@ impl LiveSession<'_> {
         let PreparedRun {
             mut scenario,
             mut request,
-        } = PreparedRun::of(&run.scenario, scenario_jobs, Vec::new());
+        } = PreparedRun::of(
+            &run.scenario,
+            &self.request.each_run,
+            scenario_jobs,
+            Vec::new(),
+        );
         let mut notes = Vec::new();
         request.replaceable_jobs = Some(self.request.replaceable.to_vec());
         let nomad = self.cluster.nomad();

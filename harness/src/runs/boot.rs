@@ -29,14 +29,14 @@ impl NewClusters {
     pub async fn boot(
         &mut self,
         terraform: &Terraform,
-        keep_failed: bool,
+        keep: bool,
         host: &CallingProgram<'_>,
     ) -> Result<Vec<UserAgentConfig>, Failure> {
-        let mut request = self.for_run(keep_failed);
+        let mut request = self.for_run(keep);
         let mut source = ExecutedConfiguration::read(terraform, &mut request, host).await?;
         let booted = source.boot(terraform, &request, host).await;
         let name = &request.spec.name;
-        if booted.is_err() && keep_failed && host.root().cluster(name).exists() {
+        if booted.is_err() && keep && host.root().cluster(name).exists() {
             host.printer.message(&format!(
                 "kept: cluster `{name}` (rehearse logs {name}; rehearse down {name})"
             ));

@@ -55,7 +55,7 @@ impl<'o> ClusterSlot<'o> {
             if let Some(command) = self.options.restart_engine_with {
                 cluster.allow_engine_restart(command.to_owned());
             }
-            let outlives_run = !is_new || self.options.keep_failed;
+            let outlives_run = !is_new || self.options.each_run.keep;
             if outlives_run {
                 cluster.keep_journal();
             }
@@ -73,7 +73,7 @@ impl<'o> ClusterSlot<'o> {
     /// Creates a cluster. If the Nomad program cannot federate regions, the cluster gets only one: scenarios that
     /// need several are then skipped with a reason.
     async fn create(&self, new: &NewClusters, size: &Size) -> Result<LocalCluster, Failure> {
-        let mut request = new.of_size(size, self.options.keep_failed);
+        let mut request = new.of_size(size, self.options.each_run.keep);
         request.log_folder = Some(
             self.options
                 .reporter
@@ -119,13 +119,13 @@ impl<'o> ClusterSlot<'o> {
         let progress = |line: &str| options.reporter.printer().progress(line);
         tokio::select! {
             started = jobs.start(cluster, &progress) => started,
-            () = options.interrupt.raised() => Err(Failure::interrupted()),
+            () = options.each_run.interrupt.raised() => Err(Failure::interrupted()),
         }
     }
 
     async fn start(&self, request: &ClusterRequest) -> Result<LocalCluster, UpError> {
         let view = self.options.reporter.printer().view();
-        let interrupt = Box::pin(self.options.interrupt.raised());
+        let interrupt = Box::pin(self.options.each_run.interrupt.raised());
         let environment = self.options.host.environment;
         let docker = self.options.clusters.engine().clone();
         // Without the box, proving that a run is `Send` reaches the compiler's recursion limit.

@@ -204,8 +204,8 @@ impl NewClusters {
     }
 
     /// Returns the description of a cluster of this size, with a new name.
-    pub(super) fn of_size(&self, size: &Size, keep_failed: bool) -> ClusterRequest {
-        let mut request = self.for_run(keep_failed);
+    pub(super) fn of_size(&self, size: &Size, keep: bool) -> ClusterRequest {
+        let mut request = self.for_run(keep);
         let spec = &mut request.spec;
         if let Some(from) = self.configuration_for(size) {
             *spec = ClusterSpec {
@@ -235,13 +235,13 @@ impl NewClusters {
         request
     }
 
-    pub(super) fn for_run(&self, keep_failed: bool) -> ClusterRequest {
+    pub(super) fn for_run(&self, keep: bool) -> ClusterRequest {
         let mut request = self.request.clone();
         request.spec.name = format!("run-{:08x}", rand::random::<u32>());
         request.why_newer = request.why_newer.or(self.why_newer.get().cloned());
-        request.options.keep = keep_failed;
+        request.keep = keep;
         // `sweep` must not remove a kept cluster after this process has ended.
-        request.options.ephemeral = !keep_failed;
+        request.ephemeral = !keep;
         request
     }
 }

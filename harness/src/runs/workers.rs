@@ -10,11 +10,10 @@ use rehearse_cluster::local::{ClusterLock, LocalCluster};
 use rehearse_cluster::process;
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::finding::RunFindingKind;
-use rehearse_nomad::interrupt::Interrupt;
 use rehearse_nomad::target::{Capability, Target as _};
 use rehearse_scenario::job::JobTestMode;
 use rehearse_scenario::mutex::lock;
-use rehearse_scenario::runner::{self, ReportFolder, RunRequest};
+use rehearse_scenario::runner::{self, ClusterFate, ReportFolder, RunRequest};
 use rehearse_scenario::scenario::Scenario;
 use rehearse_scenario::step::Step;
 
@@ -61,23 +60,18 @@ pub struct RunOptions<'o> {
     pub repeat_options: Option<&'o RepeatOptions<'o>>,
     pub clusters: &'o ClusterSource,
     pub reporter: &'o Reporter,
-    /// Keep the cluster and its jobs if a run does not pass.
-    pub keep_failed: bool,
+    /// What all runs are given.
+    pub each_run: RunRequest,
     /// Whether only the verdict matters, so that nobody waits for a new cluster to recover.
     pub is_trial: bool,
-    pub interrupt: Interrupt,
     /// Maximum number of clusters at the same time.
     pub jobs: usize,
     /// The command with which scenarios may restart the Docker engine.
     pub restart_engine_with: Option<&'o str>,
-    /// For a soak: stop making faults after this time.
-    pub until: Option<std::time::Duration>,
     /// Jobs of the user that scenarios watch.
     pub watched: Option<&'o JobsUnderTest>,
     /// Whether the steps of scenario files may run commands on this machine.
     pub allow_commands: bool,
-    /// The configurations that an upgrade must accept.
-    pub agent_files: &'o [runner::UserAgentConfig],
 }
 
 impl<'o> RunOptions<'o> {
@@ -92,15 +86,20 @@ impl<'o> RunOptions<'o> {
             clusters,
             reporter,
             repeat_options: None,
-            keep_failed: false,
+            each_run: RunRequest::default(),
             is_trial: false,
-            interrupt: Interrupt::never(),
             jobs: 1,
             restart_engine_with: None,
-            until: None,
             watched: None,
             allow_commands: false,
-            agent_files: &[],
+        }
+    }
+
+    fn cluster_fate(&self) -> ClusterFate {
+        match self.clusters {
+            ClusterSource::Existing { .. } => ClusterFate::Stays,
+            ClusterSource::New { .. } if self.is_trial => ClusterFate::Removed,
+            ClusterSource::New { .. } => ClusterFate::Replaceable,
         }
     }
 
@@ -180,7 +179,7 @@ fn take(
 pub(crate) async fn work(options: &RunOptions<'_>, queue: &SharedRunQueue) -> Result<(), Failure> {
     let mut slot = ClusterSlot::new(options);
     let mut is_kept = Ok(false);
-    while !options.interrupt.is_raised()
+    while !options.each_run.interrupt.is_raised()
         && let Some(next) = take(options, queue, slot.size())
     {
         let (number, size, run) = &next;
@@ -312,7 +311,7 @@ async fn run_one(
         return slot.remove().await.map(|()| false);
     }
     options.reporter.add(number, report.clone());
-    if !passed(&report) && options.keep_failed {
+    if !passed(&report) && options.each_run.keep {
         return Ok(true);
     }
     let cancelled = lock(queue).add_result(&run, &report);
@@ -320,7 +319,7 @@ async fn run_one(
     if let Some(jobs) = jobs.filter(|_| shares_jobs) {
         slot.jobs = tokio::select! {
             jobs = jobs.after(&run.part, &with_jobs.scenario, &report, cluster) => jobs,
-            () = options.interrupt.raised() => None,
+            () = options.each_run.interrupt.raised() => None,
         };
     }
     if !report.steps.is_empty() {
@@ -456,13 +455,8 @@ async fn complete(
         folder: Some(options.folder_for(run, history)?),
         criteria: options.reporter.criteria(),
         is_named: run.is_named(),
-        keep_failed: options.keep_failed,
-        interrupt: options.interrupt.clone(),
         listener: printer.listener(&run.scenario.name, cluster),
-        until: options.until,
-        is_cluster_new: options.clusters.is_new(),
-        is_cluster_disposable: !options.keep_failed && options.clusters.is_new(),
-        is_last_on_cluster: options.is_trial && options.clusters.is_new(),
+        cluster_fate: options.cluster_fate(),
         findings,
         ..request
     })
@@ -475,9 +469,10 @@ async fn with_jobs(
     cluster: &LocalCluster,
     jobs: Option<RunningJobs>,
 ) -> Result<PreparedRun, Failure> {
+    let each_run = &options.each_run;
     let mut with_jobs = match jobs {
-        Some(jobs) => PreparedRun::of(scenario, Some(jobs.scenario_jobs), jobs.findings),
-        None => PreparedRun::of(scenario, None, Vec::new()),
+        Some(jobs) => PreparedRun::of(scenario, each_run, Some(jobs.scenario_jobs), jobs.findings),
+        None => PreparedRun::of(scenario, each_run, None, Vec::new()),
     };
     let request = &mut with_jobs.request;
     request.has_job_files = options.watched.is_some();
@@ -495,13 +490,12 @@ async fn with_jobs(
     }
     crate::deploy::image_arch::check_steps(cluster, &scenario.steps, request).await;
     request.test = options.host.test.clone();
-    request.agent_files = options.agent_files.to_vec();
     if let Some(next) = cluster.next_version() {
         request.unsupported =
             rehearse_cluster::engine::unsupported_upgrade(&cluster.record().version, &next);
     }
     request.secrets.add_all(options.reporter.secrets());
-    for (_, text) in options.agent_files.iter().flat_map(|agent| &agent.files) {
+    for (_, text) in request.agent_files.iter().flat_map(|agent| &agent.files) {
         crate::secrets::add_from_file(&mut request.secrets, text);
     }
     let only_checks =

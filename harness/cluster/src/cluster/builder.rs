@@ -310,7 +310,7 @@ impl ClusterBuilder {
 
     /// Sets how long the cluster may take until it is ready.
     pub fn timeout(mut self, timeout: Duration) -> Self {
-        self.setup.request.options.timeout = Some(timeout);
+        self.setup.request.timeout = Some(timeout);
         self
     }
 

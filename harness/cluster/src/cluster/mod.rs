@@ -145,7 +145,7 @@ impl Cluster {
                 self.log_folder.display()
             ),
         }
-        if self.setup.request.options.keep {
+        if self.setup.request.keep {
             writeln!(
                 std::io::stderr(),
                 "kept: cluster `{name}` (rehearse status {name}; rehearse down {name})"

@@ -88,8 +88,8 @@ impl Choices {
         request.job_network = self
             .job_network
             .unwrap_or_else(|| JobNetwork::default_for(request.runtime, Vec::new()));
-        request.options.keep = read(variables, KEEP_CLUSTER, parse_switch)?.unwrap_or(false);
-        request.options.ephemeral = !request.options.keep;
+        request.keep = read(variables, KEEP_CLUSTER, parse_switch)?.unwrap_or(false);
+        request.ephemeral = !request.keep;
         let checked = request.client_data.check_for(&request.spec);
         checked.map_err(UpError::ClientData)?;
         check_agent_settings(request).map_err(|why| invalid("set_for", why))
@@ -237,7 +237,7 @@ impl TestClusterSetup {
 
     pub async fn connect(&self) -> Result<Arc<dyn AgentRuntime>, ConnectError> {
         let request = &self.request;
-        process::connect(request.runtime, &self.environment, request.options.timeout).await
+        process::connect(request.runtime, &self.environment, request.timeout).await
     }
 
     /// With a box, this large future is compiled here, and not in each of the user's test programs.

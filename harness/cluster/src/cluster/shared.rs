@@ -34,7 +34,7 @@ pub(super) async fn take_turn(
     group: Option<String>,
 ) -> Result<Cluster, StartError> {
     // A cluster that is kept must stay as its test has left it.
-    if setup.request.options.keep {
+    if setup.request.keep {
         return setup.start().await;
     }
     let claim = Claim::of_this_test()?;

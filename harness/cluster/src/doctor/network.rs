@@ -33,7 +33,7 @@ pub async fn test_network(
     );
     (spec.servers, spec.clients) = (1, 1);
     let mut request = ClusterRequest::new(spec, EngineRequest::simulator());
-    request.options.ephemeral = true;
+    request.ephemeral = true;
     let silent = ProgressReporter::silent();
     let cluster = match request.start(environment, docker, &silent, interrupt).await {
         Ok(cluster) => cluster,

@@ -83,7 +83,7 @@ use relay::RelayContainer;
 use route::ClusterRoute;
 
 pub use self::saved_logs::{folder_for_test, store_secrets};
-pub use bring_up::{BringUpOptions, UpError};
+pub use bring_up::UpError;
 pub use certificates::PaperError;
 pub use client_data::{ClientData, ClientDataError, clients_of_volumes};
 pub use conditions::{Missing, NotReadyError};

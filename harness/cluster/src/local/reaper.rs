@@ -125,7 +125,7 @@ pub(crate) fn watch(
     docker: &dyn AgentRuntime,
     progress: &ProgressReporter,
 ) -> Option<ReaperHandle> {
-    if !request.options.ephemeral {
+    if !request.ephemeral {
         return None;
     }
     let reaper = Reaper {

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::Arc;
+use std::time::Duration;
 
 use rehearse_jobspec::config::keys::Key;
 use rehearse_nomad::finding::RunFinding;
@@ -13,7 +14,7 @@ use rehearse_nomad::twin::{OriginalCluster, Twin};
 use super::as_written::AdoptedMachines;
 use super::companions::CompanionRequest;
 use super::snapshot::Snapshot;
-use super::{BringUpOptions, ClientData, JobNetwork, UpError};
+use super::{ClientData, JobNetwork, UpError};
 use crate::engine::{DEFAULT_VERSION, EngineKind, EngineRequest, release};
 use crate::process::RuntimeChoice;
 
@@ -44,7 +45,12 @@ pub struct ClusterRequest {
     pub twin: Option<Twin>,
     /// The range from which the cluster's network is taken.
     pub subnet: Option<Subnet>,
-    pub options: BringUpOptions,
+    /// How long the cluster may take until it is ready, without downloads. Default: 60 s, or more with emulated agents.
+    pub timeout: Option<Duration>,
+    /// Whether to keep a cluster that does not come up, so that it can be inspected.
+    pub keep: bool,
+    /// Whether the cluster ends with this process, as in tests.
+    pub ephemeral: bool,
     pub job_network: JobNetwork,
     /// Hostnames that lead the tasks of a closed cluster to one of its clients.
     pub client_aliases: BTreeMap<String, AgentName>,
@@ -91,7 +97,9 @@ impl ClusterRequest {
             snapshot: None,
             twin: None,
             subnet: None,
-            options: BringUpOptions::default(),
+            timeout: None,
+            keep: false,
+            ephemeral: false,
             job_network: JobNetwork::Closed(Vec::new()),
             client_aliases: BTreeMap::new(),
             client_data: ClientData::default(),

@@ -109,8 +109,8 @@ impl TestEngine {
         let mut request = request_for_image(spec);
         // The image lacks the program that closes a network.
         request.job_network = JobNetwork::Open;
-        request.options.timeout = Some(self.timeout);
-        request.options.keep = keep;
+        request.timeout = Some(self.timeout);
+        request.keep = keep;
         request
             .start(&self.environment, self.docker.clone(), progress, interrupt)
             .await

@@ -103,7 +103,7 @@ impl Timeline {
 }
 
 /// A callback that receives the events of a timeline as they happen.
-pub type TimelineListener = Box<dyn Fn(&TimelineEvent) + Send + Sync>;
+pub type TimelineListener = Arc<dyn Fn(&TimelineEvent) + Send + Sync>;
 
 /// Records events. All clones write to the same timeline, from any task.
 #[derive(Clone)]

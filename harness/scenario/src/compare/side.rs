@@ -114,7 +114,7 @@ impl ComparisonSide {
 
     fn add_file(&mut self, path: &Path) -> Result<(), SideError> {
         let text = read_text(path)?;
-        let text = rehearse_hcl::without_mark(&text);
+        let text = text.as_str();
         if !is_list(text) && parse_json::<Heading>(path, text)?.scenario == FILE_MARK {
             let inventory = Inventory::parse(&path.display().to_string(), text)?;
             self.inventory = Some(InventoryFile::Written(Box::new(inventory)));

@@ -21,7 +21,7 @@ const LOG_LINES: usize = 500;
 static TRIAL_CONTENT: [u8; 256 * 1024] = [0; 256 * 1024];
 
 /// A folder for reports that exists and can be written to.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct ReportFolder {
     path: PathBuf,
     fallback: PathBuf,
@@ -30,7 +30,7 @@ pub struct ReportFolder {
 }
 
 /// What the report of a run that does not pass says about the runs that its cluster had before.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct EarlierRuns {
     note: String,
     /// The command that repeats them and this run.

@@ -61,7 +61,7 @@ pub use folder::ReportFolder;
 pub use inject::inject_and_keep;
 pub use machine::{BusyWatch, HostProblems};
 pub use recording::RunRecording;
-pub use request::{RunRequest, TestInputs};
+pub use request::{ClusterFate, RunRequest, TestInputs};
 pub use traffic::WatchedTraffic;
 pub use undo::UndoScope;
 pub use undo::{UndoOutcome, machine_faults_by_hand, undo_except, undo_jobs, undo_leftovers};
@@ -174,7 +174,7 @@ async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest)
     if let Some(scenario_jobs) = scenario_jobs {
         scenario_jobs.add_plain_measures(scenario, &mut report.measures);
     }
-    let keeps_jobs = request.keeps_jobs || request.keep_failed && report.verdict != Verdict::Passed;
+    let keeps_jobs = request.keeps_jobs || request.keep && report.verdict != Verdict::Passed;
     clean_up(&request, &context, keeps_jobs, before, &mut report).await;
     if let Some(journal) = journal {
         // On a live cluster, `heal` must still be able to bring back a job that was replaced.
@@ -380,7 +380,7 @@ fn lasting_changes(request: &RunRequest, context: &StepContext<'_>) -> Vec<Strin
     }
     changes.extend(context.permanent_changes().pop());
     // Such a server may look healthy, and never end after SIGTERM: see docs/nomad-versions.md.
-    if context.ledger.has_cut_off_leader() && !request.is_last_on_cluster {
+    if context.ledger.has_cut_off_leader() && request.cluster_fate != ClusterFate::Removed {
         changes.push("the leader was cut off".to_owned());
     }
     changes
@@ -399,7 +399,12 @@ async fn clean_up(
     let is_broken = context.ledger.is_death_failure()
         || context.ledger.has_cut_off_leader()
         || context.has_stayed_wrong() && !keeps_jobs;
-    if request.is_last_on_cluster || request.is_cluster_disposable && is_broken {
+    let is_given_up = match request.cluster_fate {
+        ClusterFate::Stays => false,
+        ClusterFate::Replaceable => is_broken && !request.keep,
+        ClusterFate::Removed => true,
+    };
+    if is_given_up {
         report.cluster_fit = false;
         return;
     }

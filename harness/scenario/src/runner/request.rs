@@ -22,14 +22,15 @@ use crate::job_test::diagnosis::reporting;
 use crate::report::Report;
 use crate::step::inputs::{StepInputs, UserAgentConfig};
 
-/// How to run a scenario.
+/// How to run a scenario. A command fills in its options once, and each of its runs completes a copy.
+#[derive(Clone)]
 pub struct RunRequest {
     /// The seed for all random choices.
     pub seed: u64,
     /// The folder for the run's files; with `None`, no files are written.
     pub folder: Option<ReportFolder>,
-    /// Whether to keep the jobs if the run does not pass.
-    pub keep_failed: bool,
+    /// `--keep`: whether the jobs and the cluster stay if the run does not pass.
+    pub keep: bool,
     /// Ends the run early. All faults are healed then, too.
     pub interrupt: Interrupt,
     /// Is called for every event when it happens.
@@ -49,12 +50,7 @@ pub struct RunRequest {
     pub mistakes: Vec<RunFinding>,
     /// Whether the jobs stay for the next run.
     pub keeps_jobs: bool,
-    /// Whether the cluster is removed afterwards, so that nothing must be cleaned up.
-    pub is_last_on_cluster: bool,
-    /// Whether the cluster was started for these runs, so that the next one can get another.
-    pub is_cluster_new: bool,
-    /// Whether the cluster is removed if the run leaves it unfit.
-    pub is_cluster_disposable: bool,
+    pub cluster_fate: ClusterFate,
     /// Returns whether a line of a job's file, below these others, must not be shown.
     pub may_be_secret: fn(&str, &[&str]) -> bool,
     /// Whether the user has given jobs that this scenario cannot run.
@@ -79,13 +75,24 @@ pub struct RunRequest {
     pub test: TestInputs,
 }
 
+/// What happens to the cluster after a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ClusterFate {
+    /// It existed before the command, and must be restored.
+    Stays,
+    /// It was started for these runs. If the run leaves it unfit, the next one gets another.
+    Replaceable,
+    /// It is removed in any case, so nothing must be cleaned up.
+    Removed,
+}
+
 impl RunRequest {
     /// Returns a request for a run that writes no files and cannot be interrupted.
     pub fn with_seed(seed: u64) -> Self {
         Self {
             seed,
             folder: None,
-            keep_failed: false,
+            keep: false,
             interrupt: Interrupt::never(),
             listener: None,
             until: None,
@@ -97,9 +104,7 @@ impl RunRequest {
             mistakes: Vec::new(),
             ignores_jobs: false,
             keeps_jobs: false,
-            is_last_on_cluster: false,
-            is_cluster_new: false,
-            is_cluster_disposable: false,
+            cluster_fate: ClusterFate::Stays,
             may_be_secret: |_, _| true,
             command_variables: None,
             replaceable_jobs: None,
@@ -127,7 +132,7 @@ impl RunRequest {
             scenario_jobs: self.scenario_jobs.clone(),
             criteria: self.criteria.clone(),
             has_job_files: self.has_job_files,
-            is_cluster_new: self.is_cluster_new,
+            is_cluster_new: self.cluster_fate != ClusterFate::Stays,
             command_variables: self.command_variables.clone(),
             replaceable_jobs: self.replaceable_jobs.clone(),
             guard: self.guard.clone(),

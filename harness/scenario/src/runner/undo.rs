@@ -268,7 +268,7 @@ mod tests {
             }
         };
         let request = RunRequest {
-            listener: Some(Box::new(listener)),
+            listener: Some(Arc::new(listener)),
             ..RunRequest::with_seed(1)
         };
         let scenario = scenario.then(hold);

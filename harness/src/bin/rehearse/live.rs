@@ -1,22 +1,18 @@
-//! Live clusters, for `run`, `lever` and `heal`: reads the options, shows what would be done, and runs scenarios.
+//! Live clusters, for `run`, `lever` and `heal`: reads the options, and shows what would be done.
 //! Without `--yes` nothing is changed.
 
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
-use std::process::ExitCode;
 
 use clap::ValueEnum;
 use nomad_harness::failure::Failure;
 use nomad_harness::from::values::{data_dir, named_workspace};
-use nomad_harness::live_runs::{LiveReportOptions, LiveRunRequest, LiveSession, PlannedRun};
+use nomad_harness::live_runs::{LiveSession, PlannedRun};
 use nomad_harness::mark::MissingMark;
-use nomad_harness::runs::{ReportLock, Reporter, ScenarioRun};
 use rehearse_live::attach::{
     ApiCredentials, AttachedMachines, DiscoveredCluster, MachineSearch, OperatorAccess,
     TerraformDescription,
 };
-use rehearse_nomad::target::Target as _;
-use rehearse_scenario::compare::LastResults;
 use rehearse_terraform::workspace;
 use serde_json::{Value, json};
 
@@ -24,8 +20,6 @@ use crate::command_line::effect::{CommandInvocation, is_in};
 use crate::command_line::repeat;
 use crate::context::Context;
 use crate::print::output::{self, OutputFormat};
-use crate::print::terminal::{self, StepArgs, TerminalPrinter};
-use crate::signals;
 
 /// Where a cluster runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -246,7 +240,7 @@ impl Listing {
         self
     }
 
-    fn add(&mut self, word: &str, lines: &[String]) {
+    pub fn add(&mut self, word: &str, lines: &[String]) {
         self.lines
             .extend(lines.iter().map(|line| format!("{word:<8} {line}")));
         self.json[word] = json!(lines);
@@ -274,7 +268,7 @@ impl Listing {
         }
     }
 
-    fn add_plans(&mut self, plans: &[PlannedRun]) {
+    pub fn add_plans(&mut self, plans: &[PlannedRun]) {
         self.json["would"] = plans.iter().map(description).collect();
         for plan in plans.iter().filter(|plan| plan.skipped.is_none()) {
             self.lines.push(format!("would    {}", description(plan)));
@@ -345,88 +339,4 @@ fn description(plan: &PlannedRun) -> String {
         None if faults.is_empty() => format!("run `{name}` (only through Nomad's API)"),
         None => format!("run `{name}` ({})", faults.join(", ")),
     }
-}
-
-/// The options of `run` for a live cluster.
-pub struct LiveRun<'a> {
-    pub target: Where,
-    pub attach: &'a AttachArgs,
-    pub request: LiveRunRequest<'a>,
-    pub reports: &'a Path,
-    pub keep_failed: bool,
-    pub steps: StepArgs,
-}
-
-impl LiveRun<'_> {
-    /// Runs scenarios one after the other, or shows what they would do.
-    pub async fn run(self, runs: Vec<ScenarioRun>, context: &Context) -> Result<ExitCode, Failure> {
-        let stores_inventory = !self.attach.yes && context.invocation.is_typed("report");
-        let _lock = stores_inventory
-            .then(|| ReportLock::take(self.reports))
-            .transpose()?;
-        if stores_inventory {
-            LastResults::begin_inventory(self.reports).map_err(Failure::environment)?;
-        }
-        let (watched, mut request) = (self.request.watched, self.request);
-        let (session, mut listing) = if self.target == Where::Aws {
-            let mut attached = self.attach.discover(context).await?;
-            (
-                LiveSession::on_aws(&mut attached, request).await,
-                Listing::of_machines(&attached),
-            )
-        } else {
-            let operator = self.attach.operator(context);
-            let discovered = DiscoveredCluster::of_address(&operator).await?;
-            let listing = Listing::of_address(&discovered);
-            request.local_program = local_program(&operator, context).await;
-            (LiveSession::by_address(discovered, request).await, listing)
-        };
-        let mut session = session.inspect_err(|_| {
-            if !self.attach.yes {
-                listing.print_list(context.format);
-            }
-        })?;
-        for warning in session.warnings() {
-            output::message(&format!("warning: {warning}"));
-        }
-        let plans = session.plan_all(&runs).await?;
-        listing.add_cluster(&session);
-        listing.add_plans(&plans);
-        listing.add("safety", &session.safety_lines());
-        let secrets = nomad_harness::job_test::add_job_secrets(context.secrets(), watched);
-        if !self.attach.yes {
-            if stores_inventory {
-                let file = session.store_inventory(self.reports, secrets)?;
-                listing.add("wrote", &[file.display().to_string()]);
-            }
-            listing.print(context.format);
-            return Ok(ExitCode::SUCCESS);
-        }
-        listing.announce();
-        let terminal = TerminalPrinter::new(context.format, self.steps);
-        let reporter =
-            Reporter::open(self.reports, &runs, secrets, terminal).judging_by(context.criteria());
-        let is_app = watched.is_some_and(|jobs| jobs.mode.is_app());
-        let reporting = LiveReportOptions {
-            reporter: &reporter,
-            repeat_options: &repeat::for_scenarios(&context.invocation, &runs, is_app),
-            keep_failed: self.keep_failed,
-            interrupt: signals::interrupt(),
-        };
-        let runs = runs.into_iter().zip(plans).collect();
-        let outcome = session.run_all(runs, &reporting).await;
-        terminal::finish(reporter, outcome, context)
-    }
-}
-
-/// Returns the path of the built-in program, if the variables are those of `rehearse env`.
-async fn local_program(operator: &OperatorAccess, context: &Context) -> Option<String> {
-    let authority = Path::new(operator.variables.get("NOMAD_CACERT")?);
-    let name = authority
-        .strip_prefix(&context.environment.state_root)
-        .ok()?
-        .iter()
-        .next()?;
-    let cluster = context.open_complete(name.to_str()?).await.ok()?;
-    Some(cluster.api(&cluster.agents()[0].name).program().to_owned())
 }

@@ -19,14 +19,15 @@ impl Attempt<'_> {
         programs: &BTreeMap<Arch, AgentProgram>,
     ) -> Result<Option<CompanionState>, UpError> {
         let arch = facts.arch.parse().unwrap_or(self.spec.arch);
-        let (request, mut consul, mut vault) = (self.companions, None, None);
+        let request = &self.request.companions;
+        let (mut consul, mut vault) = (None, None);
         for (product, installed) in [(Product::Consul, &mut consul), (Product::Vault, &mut vault)] {
             if !self.gets_companion(product, programs)? {
                 continue;
             }
             let source = request.source(product).cloned().unwrap_or_default();
             let supply = self.supply(self.progress);
-            let program = Box::pin(supply.companion(product, &source, self.request, arch));
+            let program = Box::pin(supply.companion(product, &source, &self.request.engine, arch));
             *installed = Some(program.await?);
         }
 
@@ -38,7 +39,7 @@ impl Attempt<'_> {
         } else if consul.is_none() && vault.is_none() {
             return Ok(None);
         }
-        let within = self.options.timeout.unwrap_or(super::wait::TIMEOUT);
+        let within = self.request.timeout.unwrap_or(super::wait::TIMEOUT);
         Ok(Some(CompanionState::new(consul, vault, within)?))
     }
 
@@ -49,13 +50,17 @@ impl Attempt<'_> {
         programs: &BTreeMap<Arch, AgentProgram>,
     ) -> Result<bool, UpError> {
         let is_of_machines = product == Product::Consul
-            && self.machines.is_some_and(|machines| machines.need_consul());
-        if self.companions.source(product).is_some() || is_of_machines {
+            && self
+                .request
+                .machines
+                .as_deref()
+                .is_some_and(|machines| machines.need_consul());
+        if self.request.companions.source(product).is_some() || is_of_machines {
             self.check_can_run(product, programs)?;
             return Ok(true);
         }
 
-        if !self.companions.is_needed_by_jobs(product)
+        if !self.request.companions.is_needed_by_jobs(product)
             || self.spec.adoption.is_some()
             || self.spec.clients == 0
         {

@@ -128,7 +128,7 @@ impl Attempt<'_> {
         if self.docker.processes().is_some() && !self.spec.all_faults {
             return Ok(free_loopback(&around, &seed)?);
         }
-        if let Some(range) = self.subnet {
+        if let Some(range) = self.request.subnet {
             return Ok(free_in_range(range, &around, &seed)?);
         }
         let mut offers = free_subnets(&around, &seed).map_err(|taken| {
@@ -145,7 +145,7 @@ impl Attempt<'_> {
     }
 
     pub(super) fn add_own_files(&self, planned: &mut Planned) -> Result<(), UpError> {
-        let Some(machines) = self.machines else {
+        let Some(machines) = self.request.machines.as_deref() else {
             return Ok(());
         };
         if let Some((_, program)) = planned.programs.iter().find(|(_, program)| !program.tools) {
@@ -224,7 +224,7 @@ impl Attempt<'_> {
                     agent_config::substitutions(adopted, &requested, &plan, agent, &main.version);
             }
             adopted.substitutions.retain(|substitution| {
-                self.companions.vault.is_none() || substitution.key != "vault.enabled"
+                self.request.companions.vault.is_none() || substitution.key != "vault.enabled"
             });
         }
         if agents
@@ -249,7 +249,7 @@ impl Attempt<'_> {
             no_containers: proxy::obstacle(self.docker.as_ref(), programs, extras.tools.is_some())
                 .map(NoContainers::Unsupported),
             tools: extras.tools,
-            mocks: self.companions.unwanted.clone(),
+            mocks: self.request.companions.unwanted.clone(),
             docker: facts.id.clone(),
             docker_version: facts.version.clone(),
             subnet,

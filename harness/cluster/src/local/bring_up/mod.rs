@@ -13,41 +13,26 @@ mod wait;
 use std::panic::AssertUnwindSafe;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
 
 use futures::future::BoxFuture;
 use futures::{FutureExt as _, StreamExt as _};
 use rehearse_nomad::client::Token;
 use rehearse_nomad::environment::Environment;
-use rehearse_nomad::finding::RunFinding;
-use rehearse_nomad::spec::{ClusterSpec, Subnet};
-use rehearse_nomad::twin::Twin;
+use rehearse_nomad::spec::ClusterSpec;
 use tokio::sync::{Notify, OnceCell};
 
-use super::as_written::{self, AdoptedMachines};
-use super::companions::CompanionRequest;
+use super::as_written;
 use super::folder::{ClusterFolder, ClusterRecord, StateRoot};
 use super::plan::Common;
 use super::reaper;
-use super::snapshot::{Snapshot, SnapshotError};
-use super::{ClientData, CloseError, ClusterRequest, ClusterRoute, LocalCluster, RelayContainer};
+use super::snapshot::SnapshotError;
+use super::{CloseError, ClusterRequest, ClusterRoute, LocalCluster, RelayContainer};
 use crate::docker::{AgentRuntime, labels};
-use crate::engine::{EngineError, EngineRequest};
+use crate::engine::EngineError;
 use crate::process;
 use crate::progress::ProgressReporter;
 pub use error::UpError;
 pub(super) use error::{end_text, signal};
-
-/// How to start a cluster.
-#[derive(Clone, Debug, Default)]
-pub struct BringUpOptions {
-    /// How long the cluster may take until it is ready, without downloads. Default: 60 s, or more with emulated agents.
-    pub timeout: Option<Duration>,
-    /// Whether to keep a cluster that does not come up, so that it can be inspected.
-    pub keep: bool,
-    /// Whether the cluster ends with this process, as in tests.
-    pub ephemeral: bool,
-}
 
 impl ClusterRequest {
     /// Starts the cluster, and returns it when it is ready.
@@ -56,7 +41,7 @@ impl ClusterRequest {
     /// completes.
     ///
     /// # Errors
-    /// [`UpError`]. The cluster is then removed, except with [`BringUpOptions::keep`].
+    /// [`UpError`]. The cluster is then removed, except with [`ClusterRequest::keep`].
     pub async fn start(
         &self,
         environment: &Environment,
@@ -74,7 +59,7 @@ impl ClusterRequest {
         progress: &ProgressReporter,
         interrupt: &mut BoxFuture<'_, ()>,
     ) -> Result<LocalCluster, UpError> {
-        let (spec, options) = (&self.valid_spec()?, &self.options);
+        let spec = &self.valid_spec()?;
         let adapted;
         let mut spec = spec;
         if let Some(processes) = docker.processes() {
@@ -90,7 +75,7 @@ impl ClusterRequest {
         // It is held, so that no other `up` of the name runs.
         let _lock = root.lock(&spec.name)?;
         let folder = root.cluster(&spec.name);
-        let mut common = Common::new(spec, folder.path(), options.ephemeral);
+        let mut common = Common::new(spec, folder.path(), self.ephemeral);
         labels::set(&mut common.labels, labels::OWNER, &self.owner);
         self.job_network
             .add_label(&self.client_aliases, &mut common.labels)
@@ -98,18 +83,9 @@ impl ClusterRequest {
         let reaper = reaper::watch(self, &common.run, environment, docker.as_ref(), progress);
         let attempt = Attempt {
             spec,
-            machines: self.machines.as_deref(),
-            companions: &self.companions,
-            snapshot: self.snapshot.as_deref(),
-            twin: self.twin.as_ref(),
-            client_data: &self.client_data,
-            subnet: self.subnet,
+            request: self,
             consul_tokens: OnceCell::new(),
-            request: &self.engine,
             why_newer: self.why_newer_nomad(),
-            origin: &self.origin,
-            is_demonstration: self.is_demonstration,
-            options,
             environment,
             docker: docker.clone(),
             progress,
@@ -127,20 +103,12 @@ impl ClusterRequest {
 
 /// One attempt to start a cluster.
 struct Attempt<'a> {
+    request: &'a ClusterRequest,
+    /// That of the request, fitted to the runtime.
     spec: &'a ClusterSpec,
-    machines: Option<&'a dyn AdoptedMachines>,
-    companions: &'a CompanionRequest,
-    snapshot: Option<&'a Snapshot>,
-    twin: Option<&'a Twin>,
-    client_data: &'a ClientData,
-    subnet: Option<Subnet>,
     consul_tokens: OnceCell<()>,
-    request: &'a EngineRequest,
     /// Why the default release is too old for the cluster.
     why_newer: Option<String>,
-    origin: &'a [RunFinding],
-    is_demonstration: bool,
-    options: &'a BringUpOptions,
     environment: &'a Environment,
     docker: Arc<dyn AgentRuntime>,
     progress: &'a ProgressReporter,
@@ -168,7 +136,7 @@ impl Attempt<'_> {
         match &outcome {
             Ok(Ok(_)) => {}
             Ok(Err(UpError::Interrupted { .. })) => self.undo().await,
-            Ok(Err(_)) if self.options.keep => self.keep().await,
+            Ok(Err(_)) if self.request.keep => self.keep().await,
             _ => self.undo().await,
         }
         outcome.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
@@ -203,10 +171,10 @@ impl Attempt<'_> {
         {
             return Err(CloseError::NoTool(program.image.clone()).into());
         }
-        if let Some(snapshot) = self.snapshot {
+        if let Some(snapshot) = self.request.snapshot.as_deref() {
             if self.docker.processes().is_some()
-                || self.companions.consul.is_some()
-                || self.companions.vault.is_some()
+                || self.request.companions.consul.is_some()
+                || self.request.companions.vault.is_some()
             {
                 return Err(SnapshotError::Unfit.into());
             }
@@ -218,9 +186,10 @@ impl Attempt<'_> {
         let mut planned = self.lay_out(&facts, programs, extras).await?;
         companions.map_or(Ok(()), |stored| self.folder.write_companions(&stored))?;
         self.folder.write_programs(&planned.programs)?;
-        self.folder.write_origin(self.origin)?;
-        self.snapshot
-            .map_or(Ok(()), |_| self.folder.mark_snapshot())?;
+        self.folder.write_origin(&self.request.origin)?;
+        if self.request.snapshot.is_some() {
+            self.folder.mark_snapshot()?;
+        }
         self.add_own_files(&mut planned)?;
         let reach = Box::pin(self.find_reach(&planned.record)).await;
         let deaths = self.docker.deaths(&[(labels::RUN, Some(&self.common.run))]);
@@ -238,7 +207,7 @@ impl Attempt<'_> {
             outcome = Box::pin(self.make_and_wait(&planned, &reach)) => outcome,
             Some(death) = ends.next() => Err(self.died(&planned.record, &death).await),
         };
-        if let (Err(_), Some(machines)) = (&outcome, self.machines) {
+        if let (Err(_), Some(machines)) = (&outcome, self.request.machines.as_deref()) {
             let mut logs = as_written::logs(self.docker.as_ref(), &planned.record).await;
             for consul in self
                 .folder
@@ -253,7 +222,7 @@ impl Attempt<'_> {
             machines.failed(logs);
         }
         let cluster = outcome?;
-        Box::pin(cluster.provide(self.client_data)).await?;
+        Box::pin(cluster.provide(self.request.client_data)).await?;
         Ok(cluster)
     }
 }

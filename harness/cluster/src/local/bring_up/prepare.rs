@@ -46,7 +46,7 @@ impl Attempt<'_> {
                 let slowness = self.check_emulation(&facts).await?;
                 Ok::<_, UpError>((facts, slowness))
             },
-            async { Ok(supply.provide_each(self.request, &archs).await?) },
+            async { Ok(supply.provide_each(&self.request.engine, &archs).await?) },
         )?;
         for program in programs.values_mut() {
             program.info.slowness = slowness;
@@ -58,10 +58,10 @@ impl Attempt<'_> {
         let extras = Extras {
             cloud: self.cloud_join(&programs, tools.is_some()).await?,
             tools,
-            license: engine::license(self.request, version, self.environment)?,
-            next: engine::next_of(&supply, self.request, &programs).await?,
+            license: engine::license(&self.request.engine, version, self.environment)?,
+            next: engine::next_of(&supply, &self.request.engine, &programs).await?,
         };
-        if self.request.license.is_some() && extras.license.is_none() {
+        if self.request.engine.license.is_some() && extras.license.is_none() {
             let note = format!("`--license` has no effect: Nomad {version} is no Enterprise build");
             self.progress.note(note);
         }
@@ -70,8 +70,8 @@ impl Attempt<'_> {
 
     pub(super) fn supply<'a>(&'a self, progress: &'a ProgressReporter) -> ProgramProvider<'a> {
         let mut supply = ProgramProvider::new(self.environment, self.docker.as_ref(), progress);
-        (supply.pull, supply.timeout) = (self.spec.pull, self.options.timeout);
-        supply.is_demonstration = self.is_demonstration;
+        (supply.pull, supply.timeout) = (self.spec.pull, self.request.timeout);
+        supply.is_demonstration = self.request.is_demonstration;
         supply.why_newer = self.why_newer.as_deref();
         let adoption = self.spec.adoption.as_ref();
         supply.original_version = adoption.and_then(|adoption| adoption.original_version());

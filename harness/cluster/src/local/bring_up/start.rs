@@ -42,9 +42,9 @@ impl Attempt<'_> {
         }
         Box::pin(self.finish_twin(&cluster)).await;
         Box::pin(self.wait_for_containers(&cluster)).await;
-        cluster.finish_companions(self.companions).await?;
+        cluster.finish_companions(&self.request.companions).await?;
         Box::pin(cluster.try_new_versions(self.progress)).await?;
-        if let Some(snapshot) = self.snapshot
+        if let Some(snapshot) = self.request.snapshot.as_deref()
             && let Some(note) = cluster.restore(snapshot).await?
         {
             self.progress.note(note);
@@ -58,7 +58,7 @@ impl Attempt<'_> {
 
     /// A snapshot has its own namespaces and configuration, so only the agents' settings are a twin's then.
     async fn finish_twin(&self, cluster: &LocalCluster) {
-        let Some(twin) = self.twin.filter(|_| self.snapshot.is_none()) else {
+        let (Some(twin), None) = (&self.request.twin, &self.request.snapshot) else {
             return;
         };
 
@@ -239,7 +239,7 @@ impl Attempt<'_> {
         for tries_left in (0..plan::PORT_TRIES_MAX).rev() {
             let mut container =
                 plan::container(self.common, program, &agent, record, &planned.network);
-            if is_in_docker && (record.spec.adoption.is_some() || self.snapshot.is_some()) {
+            if is_in_docker && (record.spec.adoption.is_some() || self.request.snapshot.is_some()) {
                 plan::seal(&mut container, program, &agent, record, own);
             }
             cluster.wait_until_closed(&agent.plan.name, &mut container);

@@ -21,7 +21,7 @@ impl Attempt<'_> {
     pub(super) async fn mark(&self) -> Result<(), DockerError> {
         let mut tags = self.common.labels.clone();
         tags.insert(labels::READY.to_owned(), "true".to_owned());
-        if self.options.ephemeral {
+        if self.request.ephemeral {
             // Another machine cannot find out whether this process is running.
             let until = now_secs() + RUN_MAX.as_secs();
             tags.insert(labels::EXPIRES.to_owned(), until.to_string());

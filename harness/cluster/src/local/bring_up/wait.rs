@@ -71,13 +71,13 @@ impl Attempt<'_> {
         let secret = known.or_else(|| conditions::chosen_secret(&cluster.record.version));
         let keep = |token: &Token| self.keep_token(token);
         // Agents that find each other through Consul pause for half a minute between their attempts.
-        let usual = if self.companions.consul.is_some() {
+        let usual = if self.request.companions.consul.is_some() {
             TIMEOUT * 3
         } else {
             TIMEOUT
         };
         let timeout = self
-            .options
+            .request
             .timeout
             .unwrap_or_else(|| cluster.record.engine.slowness.allowed(usual));
         let conditions = RegionConditions::of(cluster, region, timeout, self.progress);
@@ -189,7 +189,7 @@ impl Attempt<'_> {
             unready,
             agent: blamed,
             log: self.without_secrets(&log),
-            kept: self.options.keep,
+            kept: self.request.keep,
         }
     }
 }

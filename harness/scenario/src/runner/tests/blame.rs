@@ -278,7 +278,7 @@ async fn a_busy_machine_gets_more_patience_but_never_passes_a_limit_that_it_has_
         let cluster = target.cluster.clone();
         let mut request = RunRequest::with_seed(1);
         // The server recovers only when the time is over.
-        request.listener = Some(Box::new(move |event| match event.kind {
+        request.listener = Some(Arc::new(move |event| match event.kind {
             TimelineEventKind::StepStarted => {
                 lock(&cluster).unaware = Some(AgentName::new(Role::Server, 3))
             }

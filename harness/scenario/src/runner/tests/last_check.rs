@@ -29,7 +29,7 @@ async fn with_defect(defect: Option<AfterStart>) -> FakeTarget {
 /// Returns a request for a cluster that a command has started for several runs.
 fn request(last_check_within: u64) -> RunRequest {
     let mut request = RunRequest {
-        is_cluster_new: true,
+        cluster_fate: ClusterFate::Replaceable,
         ..RunRequest::default()
     };
     request.test.load = Some(HostProblems::calm());
@@ -39,7 +39,7 @@ fn request(last_check_within: u64) -> RunRequest {
 
 async fn run_last(target: &FakeTarget, steps: Vec<Step>, limit: u64) -> Report {
     let request = RunRequest {
-        is_last_on_cluster: true,
+        cluster_fate: ClusterFate::Removed,
         ..request(limit)
     };
     crate::runner::run(&scenario(steps), target, request).await

@@ -390,7 +390,7 @@ fn set_client_2_state(target: &FakeTarget, state: AgentState) -> RunRequest {
 /// Calls a function for every event of a kind.
 fn on_event(kind: TimelineEventKind, what: impl Fn() + Send + Sync + 'static) -> RunRequest {
     RunRequest {
-        listener: Some(Box::new(move |event| {
+        listener: Some(Arc::new(move |event| {
             if event.kind == kind {
                 what();
             }

@@ -39,7 +39,7 @@ async fn a_server_that_knows_no_leader_is_not_a_healthy_voter() {
     let target = fake(Defects::default()).await;
     let cluster = target.cluster.clone();
     let request = RunRequest {
-        listener: Some(Box::new(move |event| {
+        listener: Some(Arc::new(move |event| {
             let unaware = match event.kind {
                 TimelineEventKind::StepStarted => Some(AgentName::new(Role::Server, 3)),
                 TimelineEventKind::StepFailed => None,

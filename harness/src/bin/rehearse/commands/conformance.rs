@@ -77,7 +77,7 @@ pub async fn run(args: ConformanceArgs, context: &Context) -> Result<ExitCode, F
         .cluster
         .request(engines::runtime(args.target.target)?)?;
     request.spec.name.clone_from(&name);
-    request.options.ephemeral = true;
+    request.ephemeral = true;
     let cluster = nomad_harness::up::start(request, None, None, &context.host())
         .await?
         .cluster;

@@ -9,6 +9,7 @@ use rehearse_live::attach::AttachedMachines;
 use rehearse_live::cluster::{AttachedAgent, LiveMachines, MachineError};
 use rehearse_nomad::spec::AgentName;
 use rehearse_plan::lists::joined;
+use rehearse_scenario::runner::RunRequest;
 
 use crate::context::Context;
 use crate::live::{AttachArgs, Listing, Where, heal_command};
@@ -122,6 +123,8 @@ async fn inject(fault: LeverFault, args: &LeverArgs, context: &Context) -> Resul
     };
 
     let request = LiveRunRequest {
+        each_run: RunRequest::default(),
+        repeat_options: &|_| String::new(),
         watched: None,
         replaceable: &[],
         allow_commands: false,

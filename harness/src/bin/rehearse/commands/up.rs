@@ -73,7 +73,7 @@ impl UpArgs {
             .cluster_request(&self.cluster, self.target.target, is_demonstration)
             .await?;
         request.spec.name.clone_from(&self.name);
-        request.options.keep = self.keep;
+        request.keep = self.keep;
         if let Some(path) = &self.snapshot {
             let snapshot = read_snapshot(path)?;
             check_region(&request, &snapshot, context)?;

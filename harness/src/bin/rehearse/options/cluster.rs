@@ -195,7 +195,7 @@ impl ClusterArgs {
             }
         }
         request.companions = self.companions.request()?;
-        request.options.timeout = self.timeout;
+        request.timeout = self.timeout;
         request.has_arch = self.arch.is_some();
         request.subnet = self.subnet;
         Ok(request)

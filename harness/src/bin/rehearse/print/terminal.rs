@@ -5,7 +5,7 @@
 use std::io::IsTerminal as _;
 use std::path::Path;
 use std::process::ExitCode;
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 
 use clap::builder::FalseyValueParser;
 use indicatif::ProgressBar;
@@ -105,7 +105,7 @@ impl Printer for TerminalPrinter {
         let running_steps = (!self.steps.verbose).then(Mutex::<RunningSteps>::default);
         // Only suspected causes are kept if a table with all results follows.
         let is_brief = self.mode.is_app() && !self.steps.verbose;
-        Some(Box::new(move |event| {
+        Some(Arc::new(move |event| {
             if matches!(
                 event.kind,
                 TimelineEventKind::Suspected | TimelineEventKind::Progress

@@ -354,8 +354,8 @@ pub(crate) mod tests {
     fn a_flag_at_the_top_reaches_every_command_that_has_it() {
         for (line, id) in [
             ("up", "keep"),
-            ("run", "keep_failed"),
-            ("soak --for 1m", "keep_failed"),
+            ("run", "keep"),
+            ("soak --for 1m", "keep"),
             ("compare a b", "verbose"),
             ("lint", "verbose"),
             ("plan", "verbose"),

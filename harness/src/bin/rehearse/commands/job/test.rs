@@ -14,6 +14,7 @@ use rehearse_jobspec::jobspec::releases::NEWEST;
 use rehearse_nomad::escape;
 use rehearse_nomad::spec::Role;
 use rehearse_scenario::compare::LastResults;
+use rehearse_scenario::runner::RunRequest;
 use rehearse_scenario::scenario::JOB_START;
 use semver::Version;
 
@@ -137,8 +138,11 @@ pub async fn run(args: JobTestArgs, context: &Context) -> Result<ExitCode, Failu
     let runs = nomad_harness::job_test::plan_app(runs.collect(), &watched, false);
     let reporter = Reporter::for_jobs(jobs, &args.report, &runs, secrets, terminal);
     let options = RunOptions {
+        each_run: RunRequest {
+            interrupt: signals::interrupt(),
+            ..RunRequest::default()
+        },
         repeat_options: Some(&|_| repeated_arguments(context)),
-        interrupt: signals::interrupt(),
         watched: Some(&watched),
         ..RunOptions::new(&context.host(), &clusters, &reporter)
     };

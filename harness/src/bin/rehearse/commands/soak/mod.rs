@@ -16,6 +16,7 @@ use rehearse_hcl::duration;
 use rehearse_nomad::escape;
 use rehearse_plan::lists::quoted;
 use rehearse_scenario::runner;
+use rehearse_scenario::runner::RunRequest;
 use rehearse_scenario::scenario::{self, ENDING, ScenarioSource};
 use rehearse_scenario::soak::{self, SoakPlan};
 
@@ -65,8 +66,8 @@ pub struct SoakArgs {
     #[arg(long = "cluster", value_name = "NAME")]
     on: Option<String>,
     /// Keep the cluster if the soak does not pass.
-    #[arg(long = "keep")]
-    keep_failed: bool,
+    #[arg(long)]
+    keep: bool,
     /// Directory for the report.
     #[arg(long, value_name = "DIR", default_value = "target/rehearsals")]
     report: PathBuf,
@@ -189,10 +190,13 @@ async fn run_here(
         .cluster_source(args.on, &args.cluster, args.target.target, false)
         .await?;
     let options = RunOptions {
+        each_run: RunRequest {
+            keep: args.keep,
+            interrupt: signals::interrupt(),
+            until: args.lasting,
+            ..RunRequest::default()
+        },
         repeat_options: Some(&|_| context.repeat_options.clone()),
-        keep_failed: args.keep_failed,
-        interrupt: signals::interrupt(),
-        until: args.lasting,
         ..RunOptions::new(&context.host(), &clusters, reporter)
     };
     let left = runs::run_all(&options, runs).await?;

@@ -15,7 +15,7 @@ use rehearse_nomad::interrupt::Interrupt;
 use rehearse_nomad::target::{EngineInfo, Target};
 use rehearse_nomad::timeline::TimelineListener;
 use rehearse_scenario::report::Report;
-use rehearse_scenario::runner::write_whole;
+use rehearse_scenario::runner::{RunRequest, write_whole};
 use rehearse_scenario::scenario::{self, ENDING};
 use rehearse_scenario::shrink::{self, SettledFailure, ShrinkableScript};
 
@@ -475,8 +475,11 @@ impl Trials<'_> {
         let reporter = Reporter::open(&folder, &runs, self.context.secrets(), printer);
         let interrupt = &self.interrupt;
         let options = RunOptions {
+            each_run: RunRequest {
+                interrupt: interrupt.clone(),
+                ..RunRequest::default()
+            },
             is_trial: true,
-            interrupt: interrupt.clone(),
             ..RunOptions::new(&self.context.host(), self.clusters, &reporter)
         };
         let outcome = runs::run_all(&options, runs).await;

@@ -1,5 +1,7 @@
 //! `rehearse run`.
 
+mod live;
+
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -8,7 +10,6 @@ use nomad_harness::failure::Failure;
 use nomad_harness::fleet::FleetRuns;
 use nomad_harness::from::values;
 use nomad_harness::job_test::JobsUnderTest;
-use nomad_harness::live_runs::LiveRunRequest;
 use nomad_harness::runs::{
     self, ClusterSource, Reporter, RunOptions, ScenarioRun, SelectedScenarios, repeat_command,
 };
@@ -17,14 +18,14 @@ use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
 use rehearse_scenario::compare::LastResults;
 use rehearse_scenario::job_test::takes_jobs;
-use rehearse_scenario::runner::UserAgentConfig;
+use rehearse_scenario::runner::{RunRequest, UserAgentConfig};
 use rehearse_scenario::scenario::{APP_SCENARIOS, JOB_START, JOB_TEMPLATE, Scenario, built_in};
 
 use crate::command_line::demonstration::is_demonstration;
 use crate::command_line::repeat;
 use crate::context::Context;
 use crate::fleet::{self, FleetArgs};
-use crate::live::{AttachArgs, LiveRun, Where, heal_command};
+use crate::live::{AttachArgs, Where};
 use crate::options::cluster::ClusterArgs;
 use crate::options::engines;
 use crate::options::from::BootArgs;
@@ -84,8 +85,8 @@ pub struct RunArgs {
     #[arg(long)]
     allow_commands: bool,
     /// If a run does not pass, stop there and keep the cluster and its jobs.
-    #[arg(long = "keep")]
-    keep_failed: bool,
+    #[arg(long)]
+    keep: bool,
     /// Exit with 31 if there is an assumption about production that no `--fact` confirms.
     #[arg(long, value_parser = clap::builder::FalseyValueParser::new())]
     pub strict: bool,
@@ -111,6 +112,16 @@ pub struct RunArgs {
     upgrade: UpgradeArgs,
     #[command(flatten)]
     fleet: FleetArgs,
+}
+
+impl RunArgs {
+    /// Returns what all runs are given, on any kind of cluster.
+    fn each_run(&self) -> RunRequest {
+        RunRequest {
+            keep: self.keep,
+            ..RunRequest::default()
+        }
+    }
 }
 
 fn cluster_count(text: &str) -> Result<u16, &'static str> {
@@ -157,25 +168,8 @@ pub async fn run(mut args: RunArgs, context: &Context) -> Result<ExitCode, Failu
         return spread(&args, runs, first_seed, context).await;
     }
     let runs = args.fleet.part_of(runs);
-    if let Some(target) = args.target.filter(|target| target.is_live()) {
-        let live = LiveRun {
-            target,
-            attach: &args.attach,
-            request: LiveRunRequest {
-                watched: jobs_under_test.as_ref(),
-                replaceable: &args.replace_job,
-                has_names: !args.which.is_all(),
-                stop_machines: args.stop_machines,
-                allow_commands: args.allow_commands,
-                is_dry_run: dry_run,
-                heal_command: &heal_command(&context.invocation),
-                local_program: None,
-            },
-            reports: &args.report,
-            keep_failed: args.keep_failed,
-            steps: args.steps,
-        };
-        return live.run(runs, context).await;
+    if live {
+        return live::run(&args, runs, jobs_under_test.as_ref(), context).await;
     }
     if let Some(jobs_under_test) = &mut jobs_under_test
         && args.on.is_none()
@@ -412,14 +406,16 @@ async fn run_here(
         );
     }
     let options = RunOptions {
-        agent_files: &agent_files,
+        each_run: RunRequest {
+            interrupt,
+            agent_files,
+            ..args.each_run()
+        },
         repeat_options: Some(&repeat::for_scenarios(
             &context.invocation,
             &runs,
             mode.is_app(),
         )),
-        keep_failed: args.keep_failed,
-        interrupt,
         jobs: usize::from(args.jobs),
         restart_engine_with: args.restart_engine_with.as_deref(),
         watched: jobs_under_test,
@@ -460,7 +456,7 @@ async fn prepare(
         match &args.from {
             Some(dir) if boots => {
                 let terraform = args.boot.terraform(dir, &args.cluster.network)?;
-                written = new.boot(&terraform, args.keep_failed, &host).await?;
+                written = new.boot(&terraform, args.keep, &host).await?;
             }
             Some(dir)
                 if args.cluster.like.is_none()
