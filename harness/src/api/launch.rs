@@ -87,16 +87,14 @@ async fn run(
         }
     };
     let text = hidden(outcome.text(false));
-    match outcome.verdict() {
-        Verdict::Passed => print(&text),
-        verdict if outcome.stand_ins.is_empty() => {
-            return Err(Failure::not_passed(verdict.into(), text));
+    if outcome.verdict() != Verdict::Passed {
+        let failure = Failure::not_passed(outcome.verdict().into(), text);
+        if outcome.stand_ins.is_empty() {
+            return Err(failure);
         }
-        verdict => {
-            let hint = "`Job::program` lets a task run a program that you have built";
-            return Err(Failure::not_passed(verdict.into(), text).hint(hint));
-        }
+        return Err(failure.hint("`Job::program` lets a task run a program that you have built"));
     }
+    print(&text);
     if let Some(note) = note_on_unused(&jobs.files.given.criteria, &outcome.findings) {
         print(&note);
     }

@@ -402,7 +402,9 @@ mod tests {
 
     fn statuses(progress: &JobProgress) -> Vec<String> {
         let allocs = progress.allocations().into_iter();
-        allocs.map(|alloc| alloc.client_status).collect()
+        allocs
+            .map(|alloc| alloc.client_status.to_string())
+            .collect()
     }
 
     #[test]

@@ -67,13 +67,13 @@ pub use self::user_data::made_up::{PlaceholderMatcher, pem_body, source_of_inval
 pub use self::user_data::places::TextOrigins;
 pub use self::user_data::script::WrittenFile;
 pub(crate) use self::user_data::script::{edits, written_files};
+pub(crate) use self::user_data::services;
 pub use self::user_data::services::{config_options, config_paths};
 pub use self::user_data::steps::{CloudInitScript, steps};
 pub use self::user_data::unit::SystemdUnit;
 pub use self::user_data::unread::UnreadPart;
 pub use self::user_data::words::words_of;
 pub use self::user_data::{cloud_config, parts};
-pub(crate) use self::user_data::services;
 
 /// The cluster of a configuration.
 #[derive(Clone, Debug, Serialize)]

@@ -80,7 +80,7 @@ mod tests {
     fn measured(steps: &[Step]) -> Vec<(String, bool)> {
         let of = |step: &Step| match step {
             Step::Expect(Expect {
-                that: Condition::Released(that),
+                that,
                 measured_as: Some(name),
                 ..
             }) => {

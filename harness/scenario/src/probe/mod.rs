@@ -169,6 +169,11 @@ impl Condition {
     pub(crate) fn job(&self) -> Option<&str> {
         self.probe().job()
     }
+
+    /// Returns its choice of agents, if it has one.
+    pub fn agents_mut(&mut self) -> Option<&mut AgentSelector> {
+        self.probe_mut()?.agents_mut()
+    }
 }
 
 impl fmt::Display for Condition {

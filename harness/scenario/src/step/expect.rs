@@ -153,7 +153,7 @@ impl Action for Expect {
     async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
         // The probe's agents are chosen once, so that all checks are about the same ones.
         let mut that = self.that.clone();
-        if let Some(on) = that.probe_mut().and_then(|probe| probe.agents_mut()) {
+        if let Some(on) = that.agents_mut() {
             *on = AgentSelector::Named(context.pick(on).await?);
         }
         let that = &that;

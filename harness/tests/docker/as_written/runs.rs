@@ -47,7 +47,7 @@ async fn scenarios_run_on_the_configuration_and_leave_nothing() {
     let (code, text, reports) = run(&edits, &["-var=level=DEBUG", "--repeat=2"]).await;
     assert_eq!((code, reports.len()), (0, 2), "{text}");
     for report in reports {
-        let server = &report.configuration.unwrap().agents[0];
+        let server = &report.configuration.as_ref().unwrap().agents[0];
         assert_eq!(server.settings["log_level"], "DEBUG");
         assert_eq!(report.agents.len(), 2);
         assert!(

@@ -222,7 +222,7 @@ impl Attempt<'_> {
             machines.failed(logs);
         }
         let cluster = outcome?;
-        Box::pin(cluster.provide(self.request.client_data)).await?;
+        Box::pin(cluster.provide(&self.request.client_data)).await?;
         Ok(cluster)
     }
 }

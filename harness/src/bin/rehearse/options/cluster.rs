@@ -13,7 +13,6 @@ use rehearse_nomad::spec::{AgentName, Arch, ClusterSpec, DataSize, Pull, Role, S
 use rehearse_nomad::target::Target as _;
 use rehearse_nomad::time_scale::TimeScale;
 use rehearse_nomad::twin::OriginalCluster;
-use rehearse_scenario::scenario;
 
 use crate::command_line::effect::CommandInvocation;
 use crate::options::network::{JobNetworkChoice, NetworkArgs};

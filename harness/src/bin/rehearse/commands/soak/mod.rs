@@ -17,7 +17,7 @@ use rehearse_nomad::escape;
 use rehearse_plan::lists::quoted;
 use rehearse_scenario::runner;
 use rehearse_scenario::runner::RunRequest;
-use rehearse_scenario::scenario::{self, ENDING, ScenarioSource};
+use rehearse_scenario::scenario::{ENDING, ScenarioSource};
 use rehearse_scenario::soak::{self, SoakPlan};
 
 use crate::context::Context;
