@@ -38,7 +38,7 @@ impl Excerpts {
     }
 
     /// Like [`Self::of_text`], but reads the file.
-    pub fn of_file(&mut self, file: &Path, line: usize, column: usize) -> Option<String> {
+    pub(crate) fn of_file(&mut self, file: &Path, line: usize, column: usize) -> Option<String> {
         // A pipe cannot be read twice.
         if self.tried >= MOST || !file.is_file() {
             return None;

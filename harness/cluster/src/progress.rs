@@ -104,7 +104,7 @@ impl ProgressReporter {
     }
 
     /// Reports an event to the listener.
-    pub fn report(&self, event: ProgressEvent) {
+    pub(crate) fn report(&self, event: ProgressEvent) {
         (self.listener)(event);
     }
 

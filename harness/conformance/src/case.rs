@@ -129,7 +129,7 @@ impl ConformanceCase {
     }
 
     /// Returns the reason if the law does not apply to a version.
-    pub fn exempt(&self, version: &Version) -> Option<String> {
+    pub(crate) fn exempt(&self, version: &Version) -> Option<String> {
         let version_of = |(major, minor, patch): (u64, u64, u64)| Version::new(major, minor, patch);
         if let Some(since) = self.since.map(version_of).filter(|since| version < since) {
             return Some(format!("only from Nomad {since} on"));

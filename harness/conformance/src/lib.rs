@@ -55,7 +55,7 @@ mod variables;
 mod versions;
 
 pub use case::{ConformanceCase, ConformanceFailure, ConformanceResult};
-pub use run::{ConformanceAborted, ConformanceOptions, check, run};
+pub use run::{ConformanceAborted, ConformanceOptions, check};
 pub use score::{CaseOutcome, CaseVerdict, ConformanceScore, Counts};
 
 /// Returns all cases, grouped by the part of Nomad that they are about.

@@ -112,30 +112,6 @@ pub async fn check(
     }
 }
 
-/// Like [`check`], but always returns a score. It has no result for "not checked", so such laws come last, as
-/// [`CaseVerdict::No`] with the reason.
-pub async fn run(
-    target: &dyn Target,
-    cases: &[ConformanceCase],
-    version: &Version,
-    options: &ConformanceOptions,
-    report: impl Fn(&CaseOutcome),
-) -> ConformanceScore {
-    let unfinished = match check(target, cases, version, options, &report).await {
-        Ok(score) => return score,
-        Err(unfinished) => *unfinished,
-    };
-    let seen = match &unfinished.agent {
-        Some((agent, _)) => format!("not checked, because `{agent}` does not run"),
-        None => "interrupted".to_owned(),
-    };
-    let not_kept = |case| outcome(case, CaseVerdict::No { seen: seen.clone() });
-    let mut score = unfinished.checked;
-    let rest = unfinished.unchecked.iter().map(not_kept);
-    score.outcomes.extend(rest.inspect(&report));
-    score
-}
-
 fn outcome(case: &ConformanceCase, kept: CaseVerdict) -> CaseOutcome {
     CaseOutcome {
         name: case.name,

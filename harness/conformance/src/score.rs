@@ -69,7 +69,7 @@ pub struct Counts {
 
 impl Counts {
     /// Returns how many laws apply to this version.
-    pub fn binding(&self) -> usize {
+    pub(crate) fn binding(&self) -> usize {
         self.kept + self.broken + self.not_simulated
     }
 

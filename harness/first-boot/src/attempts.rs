@@ -14,10 +14,10 @@ use super::container::{BootedWithDisk, ImageContent, boot_once};
 use super::{BootError, BootOptions, BootableMachine, BootedMachine, scripts, usual};
 
 /// Part of each note about the image that replaces the machine's own.
-pub const RUNS_AS: &str = "so it runs as";
+pub(crate) const RUNS_AS: &str = "so it runs as";
 
 /// Part of the note about a machine whose configuration files come from its image.
-pub const IMAGE_CONFIGURES: &str = "its image configures the agent";
+pub(crate) const IMAGE_CONFIGURES: &str = "its image configures the agent";
 
 /// What a machine's own image is assumed to contain, because its user data needs it.
 pub(crate) enum ImageGuess {
@@ -76,7 +76,7 @@ const CONSUL_PROGRAMS: &[&str] = &["consul", "run-consul", "vault", "run-vault"]
 /// # Errors
 ///
 /// [`BootError`]. A failure of the user data itself is not an error. The container is always removed.
-pub async fn boot(
+pub(crate) async fn boot(
     docker: &dyn AgentRuntime,
     subject: &BootableMachine,
     options: &BootOptions,

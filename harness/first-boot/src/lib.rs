@@ -41,25 +41,26 @@ use rehearse_plan::aws::{PackerImage, ProvisioningStep};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
-pub use self::agent::{
+pub(crate) use self::agent::{
     agent_files, consul_denies, consul_joins, is_only_installed, starts_agent, starts_agent_of,
 };
-pub use self::attempts::{IMAGE_CONFIGURES, RUNS_AS, boot};
+pub(crate) use self::attempts::boot;
 pub use self::files::BootFile;
 pub use self::log::{ShimCall, ShimCallKind};
-pub use self::scripts::{installs_nomad, nothing_to_run};
-pub use self::subjects::subjects;
-pub use self::text::{ended, outcome, render};
-pub use self::usual::usual_configuration;
+pub(crate) use self::scripts::{installs_nomad, nothing_to_run};
+pub(crate) use self::subjects::subjects;
+pub(crate) use self::text::outcome;
+pub use self::text::render;
+pub(crate) use self::usual::usual_configuration;
 
 /// Returns the missing programs, users and files that made the user data fail.
-pub fn all_missing(booted: &BootedMachine) -> BTreeSet<String> {
+pub(crate) fn all_missing(booted: &BootedMachine) -> BTreeSet<String> {
     booted.all_missing()
 }
 
 /// Returns files of the Nomad agent that the user data reads or changes, but that do not exist. The machine's own image
 /// must contain them.
-pub fn missing_agent_files(booted: &BootedMachine) -> BTreeSet<String> {
+pub(crate) fn missing_agent_files(booted: &BootedMachine) -> BTreeSet<String> {
     let mut names = booted.first.lacking.clone();
     names.extend(booted.first.missing_users_and_files());
     names.retain(|name| name.starts_with('/') && name.contains("nomad"));
@@ -114,7 +115,7 @@ pub struct BootableMachine {
 
 impl BootableMachine {
     /// Returns a hash that only changes if the result of running the machine's user data could change.
-    pub fn fingerprint(&self, options: &BootOptions) -> String {
+    pub(crate) fn fingerprint(&self, options: &BootOptions) -> String {
         let BootOptions {
             image,
             limit,
@@ -127,13 +128,13 @@ impl BootableMachine {
     }
 
     /// Returns the host name that AWS gives the machine. It is derived from the address, not from the tag `Name`.
-    pub fn hostname(&self) -> String {
+    pub(crate) fn hostname(&self) -> String {
         let address = self.answers.get("address").map_or("", String::as_str);
         subjects::hostname(address)
     }
 
     /// Returns whether only user data configures the machine.
-    pub fn is_bare(&self) -> bool {
+    pub(crate) fn is_bare(&self) -> bool {
         let image_only = self.user_data.is_empty() && self.image.is_some();
         self.setup.is_empty() && !image_only
     }
@@ -232,12 +233,12 @@ pub enum Again {
 
 impl BootedMachine {
     /// Returns whether a run failed.
-    pub fn fails(&self) -> bool {
+    pub(crate) fn fails(&self) -> bool {
         !self.is_well() || matches!(self.again, Again::Fails(_))
     }
 
     /// Returns whether the first run succeeded.
-    pub fn is_well(&self) -> bool {
+    pub(crate) fn is_well(&self) -> bool {
         self.first.end == ScriptEnd::Exited(0)
     }
 }

@@ -61,7 +61,7 @@ impl ShimCall {
     }
 
     /// Returns it as a readable line.
-    pub fn line(&self) -> String {
+    pub(crate) fn line(&self) -> String {
         let line = joined([&self.program].into_iter().chain(&self.words), " ").replace('\n', " ");
         if self.times == 1 {
             line

@@ -222,7 +222,7 @@ pub(super) fn unsupported(user_data: &str) -> Vec<String> {
 }
 
 /// Returns why no part of user data can be run; `None` if at least one can.
-pub fn nothing_to_run(user_data: &str) -> Option<String> {
+pub(crate) fn nothing_to_run(user_data: &str) -> Option<String> {
     steps(user_data)
         .is_empty()
         .then(|| match &unsupported(user_data)[..] {
@@ -232,7 +232,7 @@ pub fn nothing_to_run(user_data: &str) -> Option<String> {
 }
 
 /// Returns whether user data seems to install Nomad or to create its user.
-pub fn installs_nomad(user_data: &str) -> bool {
+pub(crate) fn installs_nomad(user_data: &str) -> bool {
     let installs = [
         "install",
         "useradd",

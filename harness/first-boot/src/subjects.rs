@@ -19,7 +19,10 @@ use crate::as_written::{distro_of, sh_and_awk};
 
 /// Returns the machines whose user data is completely known, with their positions, and why the others are omitted.
 /// `dir` is the configuration's folder. The Packer templates of images are searched there and in its parents.
-pub fn subjects(cluster: &AwsCluster, dir: &Path) -> (Vec<(usize, BootableMachine)>, Vec<String>) {
+pub(crate) fn subjects(
+    cluster: &AwsCluster,
+    dir: &Path,
+) -> (Vec<(usize, BootableMachine)>, Vec<String>) {
     let (subjects, skipped) = subjects_and_skipped(cluster, dir);
     let lines = skipped.into_iter().map(|(_, line)| line);
     (subjects, lines.collect())

@@ -104,13 +104,13 @@ fn write_calls(booted: &BootedMachine, text: &mut EscapedLines) -> std::fmt::Res
 }
 
 /// Returns how a run ended, and how long it took.
-pub fn ended(run: &ScriptRun) -> String {
+pub(crate) fn ended(run: &ScriptRun) -> String {
     let took = run.millis as f64 / 1000.0;
     outcome_and_duration(run, &format!(" after {took:.1} s"))
 }
 
 /// Returns how a run ended, without its duration, so that equal failures of several machines can be combined.
-pub fn outcome(run: &ScriptRun) -> String {
+pub(crate) fn outcome(run: &ScriptRun) -> String {
     outcome_and_duration(run, "")
 }
 

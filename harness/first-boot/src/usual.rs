@@ -51,7 +51,7 @@ fn configuration(path: &str, subject: &BootableMachine) -> String {
 }
 
 /// Returns the usual configuration of an agent, in a cluster with this number of servers.
-pub fn usual_configuration(role: Role, servers: &str) -> String {
+pub(crate) fn usual_configuration(role: Role, servers: &str) -> String {
     match role {
         Role::Client => "client {\n  enabled = true\n}\n".to_owned(),
         Role::Server => {

@@ -299,7 +299,7 @@ pub fn instead_of(version: &Version, of: impl Fn(AdvisoryKind) -> bool) -> Versi
 }
 
 /// Returns whether it is a vulnerability.
-pub fn is_cve(kind: AdvisoryKind) -> bool {
+pub(crate) fn is_cve(kind: AdvisoryKind) -> bool {
     matches!(kind, AdvisoryKind::Cve(_))
 }
 

@@ -31,7 +31,7 @@ impl EmulationSlowdown {
     }
 
     /// Returns whether the factor is 1.
-    pub fn is_one(&self) -> bool {
+    pub(crate) fn is_one(&self) -> bool {
         self.0 == 1
     }
 

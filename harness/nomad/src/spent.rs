@@ -38,12 +38,7 @@ pub struct TimeSpent {
     pub harness_ms: f64,
 }
 
-impl TimeSpent {
-    /// Returns the harness's own time in percent of the time for Nomad; `None` if there were no waits.
-    pub fn overhead_percent(&self) -> Option<f64> {
-        (self.nomad_ms > 0.0).then(|| 100.0 * self.harness_ms / self.nomad_ms)
-    }
-}
+impl TimeSpent {}
 
 impl std::iter::Sum for TimeSpent {
     fn sum<I: Iterator<Item = Self>>(all: I) -> Self {
@@ -69,7 +64,7 @@ pub fn waited(from: Instant, to: Instant) {
 }
 
 /// Records a pause that a scenario requested. This has no effect outside of [`accounted`].
-pub fn held(from: Instant, to: Instant) {
+pub(crate) fn held(from: Instant, to: Instant) {
     let _noted = RECORDS
         .try_with(|records| records.borrow_mut().held.push((from, to)))
         .is_ok();
@@ -128,8 +123,6 @@ mod tests {
             harness_ms: 300.0,
         };
         assert_eq!(spent, expected);
-        assert_eq!(spent.overhead_percent(), Some(75.0));
-        assert_eq!(TimeSpent::default().overhead_percent(), None);
     }
 
     #[tokio::test]

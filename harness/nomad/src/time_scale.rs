@@ -12,7 +12,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 /// The time that a machine may need for something that takes no time in Nomad.
-pub const MACHINE: Duration = Duration::from_secs(10);
+pub(crate) const MACHINE: Duration = Duration::from_secs(10);
 /// The shortest time in which a condition is checked often enough to say that it was met throughout.
 const WATCHED_MIN: Duration = Duration::from_secs(1);
 /// The maximum. With a higher factor, messages of Raft and gossip take longer than their timers.

@@ -46,7 +46,7 @@ impl ConcernKind {
     ];
 
     /// Returns its name in an entry. Users keep these in their files, so none may change.
-    pub fn word(self) -> &'static str {
+    pub(crate) fn word(self) -> &'static str {
         match self {
             Self::LostRequests => "lost-requests",
             Self::Outage => "outage",
@@ -106,13 +106,13 @@ impl Acceptance {
     }
 
     /// Makes a finding one that this entry accepts.
-    pub fn attach_to(&self, finding: &mut RunFinding) {
+    pub(crate) fn attach_to(&self, finding: &mut RunFinding) {
         let entry = RunFindingSubject::Entry(self.to_string());
         finding.subjects.push(entry);
     }
 
     /// Like [`Self::attach_to`].
-    pub fn with(&self, mut finding: RunFinding) -> RunFinding {
+    pub(crate) fn with(&self, mut finding: RunFinding) -> RunFinding {
         self.attach_to(&mut finding);
         finding
     }
@@ -155,12 +155,12 @@ pub struct Criteria {
 }
 
 impl Criteria {
-    pub fn accepts(&self, entry: &Acceptance) -> bool {
+    pub(crate) fn accepts(&self, entry: &Acceptance) -> bool {
         self.accepted.contains(entry)
     }
 
     /// Turns a finding into an accepted one if an entry names it, and returns whether one does.
-    pub fn accept(&self, finding: &mut RunFinding) -> bool {
+    pub(crate) fn accept(&self, finding: &mut RunFinding) -> bool {
         let Some(entry) = Acceptance::of(finding).filter(|entry| self.accepts(entry)) else {
             return false;
         };
@@ -246,14 +246,14 @@ pub fn withholds_pass(finding: &RunFinding) -> bool {
 }
 
 /// Returns the finding that a job has stopped at a failure that the user has accepted.
-pub fn abandoned(job: &str) -> RunFinding {
+pub(crate) fn abandoned(job: &str) -> RunFinding {
     RunFindingKind::Abandoned
         .with("all that follows its accepted failure")
         .of_job(job)
 }
 
 /// Returns for each job or scenario the entries that would accept its findings.
-pub fn advice(findings: &[RunFinding]) -> Vec<RunFinding> {
+pub(crate) fn advice(findings: &[RunFinding]) -> Vec<RunFinding> {
     let mut entries = BTreeMap::<_, BTreeSet<Acceptance>>::new();
     for finding in findings {
         if finding.kind != RunFindingKind::Accepted

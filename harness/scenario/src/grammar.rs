@@ -57,25 +57,6 @@ pub enum Topic {
     Companions,
 }
 
-impl Topic {
-    pub(crate) fn title(self) -> &'static str {
-        match self {
-            Self::Checks => "Check and wait",
-            Self::Faults => "Faults",
-            Self::Measurements => "Measurements",
-            Self::Structure => "Structure",
-            Self::Jobs => "Jobs",
-            Self::Deployments => "Deployments",
-            Self::Tasks => "Tasks and services",
-            Self::Clients => "Clients",
-            Self::Servers => "Servers",
-            Self::Upgrades => "Upgrades",
-            Self::Settings => "Settings and keys",
-            Self::Companions => "Consul and Vault",
-        }
-    }
-}
-
 /// The name and description of a measurement that a workload takes.
 pub struct MeasurementDefinition {
     /// Its name, e.g. `leaderless_ms`. The last part is the unit.
@@ -97,7 +78,11 @@ pub struct ArgumentSyntax {
 
 impl ArgumentSyntax {
     /// Creates a required argument.
-    pub const fn required(name: &'static str, of: ArgumentType, about: &'static str) -> Self {
+    pub(crate) const fn required(
+        name: &'static str,
+        of: ArgumentType,
+        about: &'static str,
+    ) -> Self {
         Self {
             name,
             of,
@@ -107,7 +92,11 @@ impl ArgumentSyntax {
     }
 
     /// Creates an optional argument.
-    pub const fn optional(name: &'static str, of: ArgumentType, about: &'static str) -> Self {
+    pub(crate) const fn optional(
+        name: &'static str,
+        of: ArgumentType,
+        about: &'static str,
+    ) -> Self {
         Self {
             name,
             of,
@@ -260,12 +249,12 @@ macro_rules! getters {
 
 impl KeywordArguments {
     /// Adds an argument.
-    pub fn put(&mut self, name: &'static str, value: ArgumentValue) {
+    pub(crate) fn put(&mut self, name: &'static str, value: ArgumentValue) {
         self.0.insert(name, value);
     }
 
     /// Returns whether this argument is set.
-    pub fn has(&self, name: &str) -> bool {
+    pub(crate) fn has(&self, name: &str) -> bool {
         self.0.contains_key(name)
     }
 
@@ -280,7 +269,7 @@ impl KeywordArguments {
     }
 
     /// Returns a count as `usize`. Larger values are limited to its maximum.
-    pub fn opt_size(&self, name: &str) -> Option<usize> {
+    pub(crate) fn opt_size(&self, name: &str) -> Option<usize> {
         self.opt_count(name)
             .map(|count| usize::try_from(count).unwrap_or(usize::MAX))
     }
@@ -289,7 +278,7 @@ impl KeywordArguments {
     ///
     /// # Panics
     /// If it is missing. The parser makes sure that this cannot happen.
-    pub fn rate(&self, name: &str) -> u32 {
+    pub(crate) fn rate(&self, name: &str) -> u32 {
         u32::try_from(self.count(name)).unwrap_or(u32::MAX)
     }
 
@@ -297,13 +286,13 @@ impl KeywordArguments {
     ///
     /// # Panics
     /// If it is missing. The parser makes sure that this cannot happen.
-    pub fn word(&self, name: &str) -> (&'static str, &KeywordArguments) {
+    pub(crate) fn word(&self, name: &str) -> (&'static str, &KeywordArguments) {
         self.opt_word(name)
             .unwrap_or_else(|| panic!("`{name}` is required, and checked before"))
     }
 
     /// Returns a choice of agents; `None` if it is missing.
-    pub fn opt_word(&self, name: &str) -> Option<(&'static str, &KeywordArguments)> {
+    pub(crate) fn opt_word(&self, name: &str) -> Option<(&'static str, &KeywordArguments)> {
         match self.0.get(name) {
             Some(ArgumentValue::Word(word, args)) => Some((word, args)),
             _ => None,

@@ -161,7 +161,7 @@ impl ClusterExt for Cluster {
         let agents = cluster.named_with_companions(&[])?;
         // The faults of `Agent` are not in the journal. Those that are may need a leader to be undone.
         runner::undo_leftovers(&cluster, UndoScope::ToStart(&agents)).await?;
-        cluster.heal_and_start(&agents, &[]).await?;
+        cluster.start_agents(&agents, &[]).await?;
         let undone = runner::undo_leftovers(&cluster, UndoScope::All).await?;
         if !undone.left.is_empty() {
             return Err(Failure::environment(format!(

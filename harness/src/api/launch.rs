@@ -77,11 +77,7 @@ async fn run(
         outcome = Box::pin(jobs.run_file(&site, file, Ok(adapted.clone()))) => outcome,
         why = first_failure(&servers, &name.id, &earlier), if !file.programs.is_empty() => {
             let explained = adapted.explain(&site, &jobs.files.given, start.elapsed()).await;
-            let (why, details) = match explained {
-                Some((cause, details)) => (cause, [details, vec![format!("  observed: {why}")]].concat()),
-                None => (why, Vec::new()),
-            };
-            let mut text = format!("job `{id}`: failed: {why}\n{}", details.join("\n"));
+            let mut text = failure_text(&id, why, explained);
             cluster.changes().secrets.hide(&mut text);
             return Err(failed(text));
         }
@@ -109,6 +105,15 @@ async fn run(
         lines: adapted.lines,
     });
     Ok(deployment.with_timeout(job.timeout))
+}
+
+/// Puts the cause first, if it is known. `explained` has it and its details.
+fn failure_text(id: &str, observed: String, explained: Option<(String, Vec<String>)>) -> String {
+    let Some((cause, mut details)) = explained else {
+        return format!("job `{id}`: failed: {observed}\n");
+    };
+    details.push(format!("  observed: {observed}"));
+    format!("job `{id}`: failed: {cause}\n{}", details.join("\n"))
 }
 
 /// Hides the secrets of the cluster and of the jobs in errors and logs, and returns them.

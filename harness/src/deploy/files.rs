@@ -82,12 +82,12 @@ impl UserJobFiles {
     }
 
     /// Adapts the specification of a cluster to the jobs, e.g. its datacenter. Options on the command line win.
-    pub fn adapt_cluster(&self, request: &mut ClusterRequest) {
+    pub(crate) fn adapt_cluster(&self, request: &mut ClusterRequest) {
         let may_grow = request.fixed_count(Role::Client).is_none();
         let files = self.jobs.iter().map(|job| &job.file);
         let shape = match &request.twin {
             Some(twin) => ClusterShape::of_twin(files, twin, request.spec.clients),
-            None => ClusterShape::of_files(files),
+            None => ClusterShape::of(files),
         };
         shape.apply(&mut request.spec, may_grow);
         if !request.companions.secrets.is_empty() {
@@ -97,7 +97,7 @@ impl UserJobFiles {
     }
 
     /// Returns why the default release is too old for one of the jobs, or of `others`.
-    pub fn why_newer_nomad<'a>(
+    pub(crate) fn why_newer_nomad<'a>(
         &'a self,
         others: impl IntoIterator<Item = &'a UserJob>,
     ) -> Option<String> {

@@ -35,7 +35,6 @@ pub fn flaws(jobs: &[UserJob]) -> Vec<Vec<RunFinding>> {
     let mut fitted = Vec::new();
     for UserJob { file, .. } in jobs {
         let parsed = file
-            .prepared
             .job
             .clone()
             .map(ParsedJob::of)

@@ -19,7 +19,7 @@ use rehearse_scenario::accept::Criteria;
 use rehearse_scenario::job::JobName;
 use rehearse_scenario::job::adapt::{
     self, Assumption, ClusterFeatures, FittedJob, JobSettingPath, NomadVariables, ParsedJob,
-    PreparedJobFile, ProductionFacts,
+    ParsedJobFile, ProductionFacts,
 };
 use serde_json::Value;
 
@@ -213,9 +213,9 @@ pub(super) async fn fitted(
     let remarks = user_job.check(&site.target.record().version, is_simulated)?;
     let (name, written) = (&source.name, &source.text);
     let wrong = |errors: Vec<jobspec::JobspecError>| super::wrong(name, Some(written), &errors);
-    let PreparedJobFile {
+    let ParsedJobFile {
         text, values, job, ..
-    } = &file.prepared;
+    } = file;
     let mut draft = if let Some(job) = job {
         ParsedJob::of(job.clone())
     } else if is_simulated {

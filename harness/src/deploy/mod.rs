@@ -45,7 +45,7 @@ pub(crate) fn nodes(target: &dyn Target) -> Vec<&AgentInfo> {
 
 /// Returns an error with all problems of a file, each with its position. Give no `text` for a file with values: they
 /// may be secrets.
-pub fn wrong(file: &str, text: Option<&str>, errors: &[JobspecError]) -> Failure {
+pub(crate) fn wrong(file: &str, text: Option<&str>, errors: &[JobspecError]) -> Failure {
     const UNDECLARED: &str = "the job does not declare this variable";
     let mut excerpts = Excerpts::default();
     Failure::in_files(errors.iter().map(|error| match &error.kind {

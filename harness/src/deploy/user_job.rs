@@ -120,8 +120,8 @@ impl UserJob {
 
     /// For a job in the API's format, returns it as HCL, with the line of its file that each line comes from.
     fn translated(&self) -> Option<(ParsedJobFile, Vec<usize>)> {
-        self.file.prepared.job.as_ref()?;
-        let (text, lines) = job_check::api_job_as_hcl(&self.file.prepared.text)?;
+        self.file.job.as_ref()?;
+        let (text, lines) = job_check::api_job_as_hcl(&self.file.text)?;
         Some((ParsedJobFile::read(&text, |_| Values::default()), lines))
     }
 
@@ -155,7 +155,7 @@ impl UserJob {
         }) {
             finding = finding.at_all(error.place.map(|place| self.source.site(place.line)));
         }
-        if self.file.prepared.values.arguments != self.file.given.arguments {
+        if self.file.values.arguments != self.file.given.arguments {
             finding = finding.with_remedy(
                 "; ",
                 "some of its variables have placeholder values: set them with `--job-var`",
@@ -228,7 +228,7 @@ impl UserJob {
         };
         let is_known = advisories::newer_than_known(&version).is_none();
         let text = if self.file.is_hcl1 && (reads_hcl1 || version < Version::new(1, 9, 0)) {
-            &self.file.prepared.text
+            &self.file.text
         } else {
             &self.source.text
         };
@@ -277,19 +277,19 @@ impl UserJob {
 
     /// Returns what `nomad job run` sends beside the job, without values that the file does not name.
     fn submission(&self) -> serde_json::Value {
-        let (source, prepared) = (&self.source.text, &self.file.prepared);
-        let mut flags = prepared.values.environment.clone();
-        flags.extend(prepared.values.arguments.clone());
+        let source = &self.source.text;
+        let mut flags = self.file.values.environment.clone();
+        flags.extend(self.file.values.arguments.clone());
         flags.retain(|name, _| source.contains(name));
         let mut of_files = serde_json::Map::new();
-        for file in &prepared.values.files {
+        for file in &self.file.values.files {
             of_files.extend(file.to_json().as_object().cloned().unwrap_or_default());
         }
         let mut variables = String::new();
         for (name, value) in of_files.iter().filter(|(name, _)| source.contains(*name)) {
             variables += &rehearse_hcl::without_templates(&format!("{name} = {value}\n"));
         }
-        let format = if prepared.job.is_some() {
+        let format = if self.file.job.is_some() {
             "json"
         } else {
             "hcl2"

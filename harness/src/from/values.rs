@@ -106,12 +106,15 @@ impl TerraformValues {
     }
 
     /// Returns the values with which a folder is read again with placeholders. Terraform's output cannot be.
-    pub fn inputs_for_placeholders(&self, dir: &Path) -> Result<Option<VariableInputs>, Failure> {
+    pub(crate) fn inputs_for_placeholders(
+        &self,
+        dir: &Path,
+    ) -> Result<Option<VariableInputs>, Failure> {
         dir.is_dir().then(|| self.inputs(dir, true)).transpose()
     }
 
     /// Adds the files of `--download`.
-    pub fn add_downloads(&self, cluster: &mut AwsCluster) -> Result<(), Failure> {
+    pub(crate) fn add_downloads(&self, cluster: &mut AwsCluster) -> Result<(), Failure> {
         for (address, file) in self.downloads.clone() {
             let text = read_text(Path::new(&file));
             let text =

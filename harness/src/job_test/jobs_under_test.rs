@@ -238,7 +238,7 @@ impl JobsUnderTest {
     }
 
     /// Returns whether the user has given a command that tests the jobs.
-    pub fn has_check(&self) -> bool {
+    pub(crate) fn has_check(&self) -> bool {
         self.tests.check.is_some()
     }
 

@@ -139,8 +139,7 @@ impl OldTree {
             path.exists() && self.has_changed(path) && !resolved(path).starts_with(resolved(&root))
         });
         let as_today = |text: String| self.copy.as_today(&text);
-        let prepared = &written.file.prepared;
-        let text = jobspec::complete(&prepared.text, &prepared.values);
+        let text = jobspec::complete(&written.file.text, &written.file.values);
         let text = as_today(text.unwrap_or_else(|_| written.source.text.clone()));
         let source = JobSourceText::of_file(&format!("{}:{}", self.name, name.display()), text);
         let (mut job, name_today) = (

@@ -5,7 +5,9 @@ use std::collections::BTreeSet;
 use rehearse_nomad::target::Target;
 use rehearse_scenario::job::adapt::JobProfile;
 use rehearse_scenario::job::{JobTestMode, ScenarioJobs};
-use rehearse_scenario::scenario::{APP_SCENARIOS, JOB_RESTART, JOB_START, JOB_TEMPLATE};
+use rehearse_scenario::scenario::{
+    APP_SCENARIOS, JOB_RESTART, JOB_ROLLOUT, JOB_START, JOB_TEMPLATE, LEADER_FAILOVER,
+};
 
 use super::JobsUnderTest;
 use crate::runs::ScenarioRun;
@@ -83,7 +85,7 @@ pub fn plan_app(
     jobs_under_test: &JobsUnderTest,
     is_live: bool,
 ) -> Vec<ScenarioRun> {
-    let (all, [_, rollout, .., failover]) = (jobs_under_test.profiles(), APP_SCENARIOS);
+    let all = jobs_under_test.profiles();
     let aimed = Vec::from_iter(all.iter().filter(|job| jobs_under_test.is_aimed_at(job)));
     let is_one_by_one = is_live || jobs_under_test.tests.has_tests();
     let parts = |part: fn(Vec<String>) -> RunPurpose, is_wanted: &dyn Fn(&JobProfile) -> bool| {
@@ -95,7 +97,7 @@ pub fn plan_app(
         let parts = match run.argument.as_str() {
             _ if position(&run).is_none() => vec![RunPurpose::Alone],
             JOB_START => vec![RunPurpose::Start],
-            name if name == rollout => parts(RunPurpose::Rollout, &|job| {
+            JOB_ROLLOUT => parts(RunPurpose::Rollout, &|job| {
                 jobs_under_test.is_aimed_at(job) || jobs_under_test.has_next(&job.id)
             }),
             JOB_RESTART => parts(RunPurpose::Restart, &|job| {
@@ -108,7 +110,7 @@ pub fn plan_app(
             }),
             // These would also disturb the jobs that have not changed.
             _ if aimed.is_empty() || jobs_under_test.since.is_some() => Vec::new(),
-            name if name == failover => vec![RunPurpose::Failover],
+            LEADER_FAILOVER => vec![RunPurpose::Failover],
             _ => aimed
                 .iter()
                 .filter(|job| job.has_several)

@@ -296,27 +296,34 @@ mod tests {
         read_text(&json!(all).to_string()).unwrap()
     }
 
+    fn digest_of(script: &str) -> String {
+        let scenario = rehearse_scenario::scenario::read("drain", script, None, &BTreeMap::new());
+        let run = ScenarioRun::alone(scenario.unwrap(), String::new(), 0);
+        digests(&[run], None).unwrap().remove(0)
+    }
+
     #[test]
-    fn the_digest_of_a_release_allows_the_same_steps_and_no_others() {
+    fn a_stored_digest_allows_the_same_steps_and_no_others() {
         let stored = stored_by("80f090ea");
         let mut command = command("drain");
         command.options.named = true;
         let dry_run = command.last_dry_runs(&stored)["drain"];
         let script =
             std::fs::read_to_string(format!("{STORED}/80f090ea/drain.scenario.hcl")).unwrap();
+        let digest = digest_of(&script);
+        let limits = |digest| DryRunLimits {
+            digest,
+            ..DryRunLimits::default()
+        };
 
-        for (script, is_exceeded) in [(script.clone(), false), (script.replace("3s", "4s"), true)] {
-            let scenario =
-                rehearse_scenario::scenario::read("drain", &script, None, &BTreeMap::new())
-                    .unwrap();
-            let run = ScenarioRun::alone(scenario, String::new(), 0);
-            let limits = DryRunLimits {
-                digest: digests(&[run], None).unwrap().remove(0),
-                ..DryRunLimits::default()
-            };
-            let shown = dry_run.shown("drain", &limits.digest, 0).unwrap();
-            assert_eq!(shown.exceeded_by(&limits).is_some(), is_exceeded);
-        }
+        let shown = dry_run.shown("drain", &digest, 0).unwrap();
+        // It was made from other JSON for the same steps, so it cannot vouch for them.
+        assert!(shown.exceeded_by(&limits(digest.clone())).is_some());
+
+        let shown = DryRunPlan::new(&limits(digest), false);
+        assert_eq!(shown.exceeded_by(&limits(digest_of(&script))), None);
+        let changed = digest_of(&script.replace("3s", "4s"));
+        assert!(shown.exceeded_by(&limits(changed)).is_some());
     }
 
     #[test]

@@ -85,7 +85,7 @@ impl LiveSession<'_> {
         self.lever = Some(lever.fault);
         let run = ScenarioRun::alone(scenario, lever.title.clone(), 0);
         let plan = self.plan_all(&[run]).await?.remove(0);
-        match &plan.skipped {
+        match plan.why_skipped() {
             Some(why) => Err(Failure::input_line(&format!(
                 "cannot {}: {why}",
                 lever.title

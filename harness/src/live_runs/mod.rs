@@ -14,6 +14,7 @@ mod plan;
 mod protected;
 mod reach;
 mod risk;
+mod skip;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
@@ -246,7 +247,7 @@ impl<'a> LiveSession<'a> {
 
     /// Writes the cluster's inventory into a report directory, and returns its file.
     pub fn store_inventory(&self, reports: &Path, secrets: RunSecrets) -> Result<PathBuf, Failure> {
-        let stored = inventory::store(self.inventory.clone(), reports, secrets);
+        let stored = runner::store_inventory(self.inventory.clone(), reports, secrets);
         Ok(stored.map_err(Failure::environment)?.file.into())
     }
 
@@ -401,7 +402,15 @@ impl<'a> LiveSession<'a> {
             ..plan.request
         };
         let report = match plan.skipped {
-            Some(why) => runner::skip(&run.scenario, Some(target), request, why).await,
+            Some(why) => {
+                runner::skip(
+                    &run.scenario,
+                    Some(target),
+                    request,
+                    why.text(&run.scenario),
+                )
+                .await
+            }
             None => {
                 let report = runner::run(&plan.scenario, target, request).await;
                 let cancelled = schedule.add_result(&run, &report);

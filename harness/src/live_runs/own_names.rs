@@ -19,7 +19,9 @@ pub(super) fn add_suffix(steps: &mut [Step], suffix: &str) {
             Step::Expect(expect) => expect.that.agents_mut(),
             _ => step.agents_mut(),
         };
-        if let Some(AgentSelector::NodeRunning { job }) = agents {
+        if let Some(AgentSelector::NodeRunning { job } | AgentSelector::ConsulBeside { job }) =
+            agents
+        {
             *job += suffix;
         }
     }

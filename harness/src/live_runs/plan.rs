@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 
 use rehearse_live::attach::MachineCapabilities;
 use rehearse_nomad::client::segment;
-use rehearse_nomad::escape;
 use rehearse_nomad::finding::RunFindingKind;
 use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_nomad::target::{AgentInfo, Capability};
@@ -19,6 +18,7 @@ use super::jobs::Stop;
 use super::needs::{self, Facts, injects};
 use super::reach::{Agents, Reach};
 use super::risk::{OnStop, ScenarioRisk};
+use super::skip::SkipReason;
 use super::{LeverFault, LiveSession, own_names, protected};
 use crate::failure::Failure;
 use crate::job_test::{JobsUnderTest, PreparedRun};
@@ -29,7 +29,7 @@ pub struct PlannedRun {
     /// With the user's jobs, if there are any.
     pub scenario: Scenario,
     pub(super) request: RunRequest,
-    /// What is there that is not the run's.
+    /// The jobs that were on the cluster before this run.
     pub(super) others: ExistingJobs,
     pub(super) limits: DryRunLimits,
     /// Sentences on what it does to the machines and to other jobs.
@@ -37,10 +37,14 @@ pub struct PlannedRun {
     /// How it differs from a local run.
     pub(super) notes: Vec<String>,
     /// Why it cannot run.
-    pub skipped: Option<String>,
+    pub skipped: Option<SkipReason>,
 }
 
 impl PlannedRun {
+    pub fn why_skipped(&self) -> Option<String> {
+        Some(self.skipped.as_ref()?.text(&self.scenario))
+    }
+
     /// Returns what it assumes, and how it differs from a local run.
     pub fn notes(&self) -> Vec<String> {
         rehearse_nomad::finding::to_notes(&self.request.findings)
@@ -66,7 +70,7 @@ impl LiveSession<'_> {
         if plan.skipped.is_none()
             && let Some(why) = shown.and_then(|shown| shown.exceeded_by(&plan.limits))
         {
-            plan.skipped = Some(why);
+            plan.skipped = Some(SkipReason::Obstacle(why));
             plan.limits.announced.clear();
             plan.effects.clear();
             plan.request.findings.clear();
@@ -122,12 +126,13 @@ impl LiveSession<'_> {
             spared = self.spared(&plan);
         }
         self.cluster.nomad_mut().set_spared(spared);
-        plan.skipped = (self.missing_here(&plan.scenario).await)
-            .or_else(|| needs::obstacle(&plan.scenario, is_built_in, &self.facts()));
+        plan.skipped = (self.missing_here(&plan.scenario).await).or_else(|| {
+            needs::obstacle(&plan.scenario, is_built_in, &self.facts()).map(SkipReason::Obstacle)
+        });
         if plan.skipped.is_none() {
             plan.skipped = match self.check_jobs(&mut plan).await {
-                Ok(()) => self.weigh(&mut plan, run),
-                Err(Stop::Skip(why)) => Some(why),
+                Ok(()) => self.assess_risk(&mut plan, run).err(),
+                Err(Stop::Skip(why)) => Some(SkipReason::Obstacle(why)),
                 Err(Stop::Error(failure)) => return Err(failure),
             };
         }
@@ -150,7 +155,7 @@ impl LiveSession<'_> {
     }
 
     /// Describes what the scenario puts at risk, or returns why it does not run.
-    fn weigh(&self, plan: &mut PlannedRun, run: &ScenarioRun) -> Option<String> {
+    fn assess_risk(&self, plan: &mut PlannedRun, run: &ScenarioRun) -> Result<(), SkipReason> {
         let (steps, no_machines) = (plan.scenario.all_steps(), MachineCapabilities::default());
         let has_only_samples = run.is_built_in() && plan.request.scenario_jobs.is_none();
         let mut agents = self.agents(has_only_samples);
@@ -170,16 +175,16 @@ impl LiveSession<'_> {
             can_spare_server: self.can_spare_server,
         };
         if let Some(why) = risk.obstacle().or_else(|| risk.why_forbidden()) {
-            return Some(why);
+            return Err(SkipReason::Obstacle(why));
         }
         let transfers = steps
             .iter()
             .any(|step| matches!(step, Step::TransferLeadership(_)));
         if !self.problems.is_empty() && (transfers || !risk.reach.hits.is_empty()) {
-            return Some(format!(
+            return Err(SkipReason::Obstacle(format!(
                 "the cluster is not healthy enough for a fault: {}. If a node's machine is gone for good, `nomad system gc` removes its entry",
                 listed(&self.problems)
-            ));
+            )));
         }
         if let Some(agent) = risk.on_stop(OnStop::Drains).first()
             && run.is_built_in()
@@ -187,15 +192,17 @@ impl LiveSession<'_> {
                 .iter()
                 .any(|step| needs::expects_same_allocations(step))
         {
-            return Some(format!(
+            return Err(SkipReason::Obstacle(format!(
                 "`{agent}` has `drain_on_shutdown`, so a restart would stop all its allocations, and the scenario expects them to stay"
-            ));
+            )));
         }
-        if let Some(why) = risk.why_drastic().filter(|_| !self.request.has_names) {
-            let name = escape::shell(&run.argument);
-            return Some(format!(
-                "other jobs run here, and it {why}. To run it all the same, name it: rehearse run {name}"
-            ));
+        if !self.request.has_names
+            && let Some(why) = risk.why_drastic()
+        {
+            return Err(SkipReason::NotNamed {
+                risk: why.to_string(),
+                argument: run.argument.clone(),
+            });
         }
         let hit = risk.announced().into_iter().map(|(name, _)| name);
         let replaced = self
@@ -210,7 +217,7 @@ impl LiveSession<'_> {
             plan.effects
                 .push("It changes no machine and no node.".to_owned());
         }
-        None
+        Ok(())
     }
 
     fn agents(&self, has_only_samples: bool) -> Agents {
@@ -301,13 +308,17 @@ impl LiveSession<'_> {
     }
 
     /// Returns what the cluster lacks for a scenario.
-    async fn missing_here(&self, scenario: &Scenario) -> Option<String> {
+    async fn missing_here(&self, scenario: &Scenario) -> Option<SkipReason> {
         if self.lever.is_some_and(LeverFault::is_by_ec2) {
             return None;
         }
 
-        let capability = self.missing_capability(scenario).await;
-        capability.or_else(|| scenario.missing_on(self.target()))
+        if let Some(why) = self.missing_capability(scenario).await {
+            return Some(SkipReason::Obstacle(why));
+        }
+        scenario
+            .missing_on(self.target())
+            .map(SkipReason::Unsuitable)
     }
 
     async fn missing_capability(&self, scenario: &Scenario) -> Option<String> {

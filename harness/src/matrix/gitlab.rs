@@ -3,12 +3,12 @@
 use rehearse_nomad::escape;
 use serde_json::{Value, json};
 
-use super::CellPlan;
+use super::MatrixCell;
 
 const REPORTS: &str = "target/rehearsals";
 
 /// Returns a job for each cell, and one that merges their reports. `options` select the same cells again.
-pub fn pipeline(plans: &[CellPlan], options: &str) -> Value {
+pub fn pipeline(cells: &[MatrixCell], options: &str) -> Value {
     let options = format!("{options} --report {REPORTS}");
     let mut pipeline = json!({
         "stages": ["cells", "merge"],
@@ -21,16 +21,16 @@ pub fn pipeline(plans: &[CellPlan], options: &str) -> Value {
             "artifacts": { "when": "always", "paths": [REPORTS], "reports": { "junit": format!("{REPORTS}/junit.xml") } },
         },
     });
-    for plan in plans.iter().rev() {
-        let name = &plan.cell.name;
+    for cell in cells.iter().rev() {
+        let name = &cell.name;
         pipeline[name] = json!({
             "stage": "cells",
             "script": [format!("rehearse matrix run {} {options}", escape::shell(name))],
             "artifacts": { "when": "always", "paths": [format!("{REPORTS}/{name}")] },
         });
-        if plan.has_own_runner {
+        if cell.has_own_runner {
             for job in [name, "merge"] {
-                pipeline[job]["tags"] = json!([plan.cell.runner]);
+                pipeline[job]["tags"] = json!([cell.runner]);
             }
         }
     }

@@ -10,18 +10,19 @@ use rehearse_scenario::runner;
 use rehearse_scenario::scenario::Scenario;
 use serde::de::DeserializeOwned;
 
-use super::CellPlan;
+use super::MatrixCell;
 use super::run::{RECEIPT, Receipt};
 use crate::failure::Failure;
 
 /// Writes the files about all cells.
-pub fn merge(plans: &[CellPlan], reports: &Path) -> Result<MatrixReport, Failure> {
-    let (mut cells, mut sides) = (Vec::new(), Vec::new());
-    for plan in plans {
-        let (name, folder) = (plan.cell.name.clone(), plan.folder(reports)?);
-        let mut runs = plan
+pub fn merge(cells: &[MatrixCell], reports: &Path) -> Result<MatrixReport, Failure> {
+    let mut of_cells = Vec::new();
+    let mut sides = Vec::new();
+    for cell in cells {
+        let (name, folder) = (cell.name.clone(), cell.folder(reports)?);
+        let mut runs = cell
             .read_runs(&folder)
-            .unwrap_or_else(|why| plan.not_run(&why));
+            .unwrap_or_else(|why| cell.not_run(&why));
         let mut side = ComparisonSide::named(&name);
         // The folder may also have the runs of earlier commands.
         for run in &mut runs {
@@ -30,9 +31,9 @@ pub fn merge(plans: &[CellPlan], reports: &Path) -> Result<MatrixReport, Failure
         if !side.runs.is_empty() {
             sides.push(side);
         }
-        cells.push(CellReport { name, runs });
+        of_cells.push(CellReport { name, runs });
     }
-    let matrix = MatrixReport::new(cells, &sides);
+    let matrix = MatrixReport::new(of_cells, &sides);
     let runs = matrix.all_runs();
     for (name, text) in [
         ("results.json", report::to_json(&runs)),
@@ -72,11 +73,11 @@ fn read_json<T: DeserializeOwned>(path: &Path) -> Result<T, String> {
     serde_json::from_slice(&bytes).map_err(|error| unreadable(&error))
 }
 
-impl CellPlan {
+impl MatrixCell {
     /// Returns its runs, or why there is no report.
     fn read_runs(&self, folder: &Path) -> Result<Vec<Report>, String> {
         let receipt: Receipt = read_json(&folder.join(RECEIPT))?;
-        if receipt.scenarios != self.cell.scenarios {
+        if receipt.scenarios != self.scenarios {
             return Err("its report is that of other scenarios".to_owned());
         }
         let error = receipt
@@ -112,10 +113,9 @@ impl CellPlan {
 
     /// Returns why a run does not count for this cell.
     fn why_other_agents(&self, run: &Report) -> Option<String> {
-        let cell = &self.cell;
-        let is_as_asked = run.engine.simulated == (cell.engine == "simulator")
-            && run.agents.iter().all(|agent| agent.arch == cell.arch)
-            && cell
+        let is_as_asked = run.engine.simulated == (self.engine == "simulator")
+            && run.agents.iter().all(|agent| agent.arch == self.arch)
+            && self
                 .version
                 .iter()
                 .all(|version| version.to_string() == run.engine.version);
@@ -130,7 +130,7 @@ impl CellPlan {
 
     fn not_run(&self, why: &str) -> Vec<Report> {
         let now = TimelineRecorder::new(None).started_at();
-        let scenarios = self.cell.scenarios.iter();
+        let scenarios = self.scenarios.iter();
         scenarios
             .map(|name| Report::not_started(&Scenario::new(name, ""), 0, &now, Some(why)))
             .collect()

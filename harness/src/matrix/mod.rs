@@ -13,7 +13,6 @@ use rehearse_nomad::spec::Arch;
 use semver::Version;
 use serde::Serialize;
 
-pub use read::read_plans;
 pub use read::{MatrixError, Problem, read};
 
 /// When CI runs a cell of the test matrix.
@@ -28,7 +27,7 @@ pub enum CellTrigger {
 
 impl CellTrigger {
     /// All occasions with their names.
-    pub const ALL: [(&'static str, Self); 2] =
+    pub(crate) const ALL: [(&'static str, Self); 2] =
         [("change", Self::Change), ("nightly", Self::Nightly)];
 }
 
@@ -51,35 +50,15 @@ pub struct MatrixCell {
     pub runner: String,
     /// Names of the scenarios.
     pub scenarios: Vec<String>,
-}
-
-/// A cell with all that is needed to run it. Unlike [`MatrixCell`], it may get more fields.
-#[derive(Clone, Debug)]
-pub struct CellPlan {
-    pub cell: MatrixCell,
     /// Options of `rehearse run`.
+    #[serde(skip)]
     pub options: Vec<String>,
     /// Whether the file names its scenarios.
+    #[serde(skip)]
     has_names: bool,
     /// Whether the file names its runner.
+    #[serde(skip)]
     has_own_runner: bool,
-}
-
-/// All cells.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Matrix {
-    /// In the file's order.
-    pub cells: Vec<MatrixCell>,
-}
-
-impl Matrix {
-    /// Returns the cells of an occasion.
-    pub fn on(&self, occasion: CellTrigger) -> Vec<&MatrixCell> {
-        self.cells
-            .iter()
-            .filter(|cell| cell.when.contains(&occasion))
-            .collect()
-    }
 }
 
 /// One block of the file, checked.
@@ -96,7 +75,7 @@ pub(crate) struct Group {
 }
 
 /// Returns one cell for each combination of version and architecture.
-fn expand(group: &Group, runners: Option<&BTreeMap<Arch, String>>) -> Vec<CellPlan> {
+fn expand(group: &Group, runners: Option<&BTreeMap<Arch, String>>) -> Vec<MatrixCell> {
     let of_github = BTreeMap::from([
         (Arch::Amd64, "ubuntu-24.04".to_owned()),
         (Arch::Arm64, "ubuntu-24.04-arm".to_owned()),
@@ -114,7 +93,12 @@ fn expand(group: &Group, runners: Option<&BTreeMap<Arch, String>>) -> Vec<CellPl
                 || runners.is_none() && !of_github.contains_key(&arch);
             let runs_on = if emulated { Arch::Amd64 } else { arch };
             let infix = version.map(|v| format!("-{v}")).unwrap_or_default();
-            let cell = MatrixCell {
+            let options = group.options.iter().map(|option| {
+                option
+                    .replace("{arch}", &arch.to_string())
+                    .replace("{version}", infix.trim_start_matches('-'))
+            });
+            cells.push(MatrixCell {
                 name: format!("{}{infix}-{arch}", group.name),
                 when: group.when.clone(),
                 engine: group.engine.clone(),
@@ -127,14 +111,6 @@ fn expand(group: &Group, runners: Option<&BTreeMap<Arch, String>>) -> Vec<CellPl
                     .cloned()
                     .unwrap_or_default(),
                 scenarios: group.scenarios.clone(),
-            };
-            let options = group.options.iter().map(|option| {
-                option
-                    .replace("{arch}", &arch.to_string())
-                    .replace("{version}", infix.trim_start_matches('-'))
-            });
-            cells.push(CellPlan {
-                cell,
                 options: options.collect(),
                 has_names: group.has_names,
                 has_own_runner: runners.is_some(),

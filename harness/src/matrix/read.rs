@@ -14,7 +14,7 @@ use rehearse_nomad::spec::Arch;
 use rehearse_scenario::accept::Acceptance;
 use semver::Version;
 
-use super::{CellPlan, CellTrigger, Group, Matrix, expand};
+use super::{CellTrigger, Group, MatrixCell, expand};
 
 /// The keys of a block. Outside of the blocks, they are defaults.
 const KEYS: [&str; 8] = [
@@ -64,24 +64,17 @@ fn lines(file: &str, problems: &[Problem]) -> String {
     escape::joined(&lines)
 }
 
-/// Reads and expands a matrix. `scenarios` are the names of all existing scenarios.
+/// Reads and expands a matrix. `scenarios` are the names of all existing scenarios. `selects_scenarios` tells
+/// whether a word is a group, a pattern or a path of scenarios.
 ///
 /// # Errors
 /// [`MatrixError`], with every problem.
-pub fn read(file: &str, text: &str, scenarios: &[String]) -> Result<Matrix, MatrixError> {
-    let plans = read_plans(file, text, scenarios, |_| false)?;
-    Ok(Matrix {
-        cells: plans.into_iter().map(|plan| plan.cell).collect(),
-    })
-}
-
-/// Like [`read`]. `selects_scenarios` tells whether a word is a group, a pattern or a path of scenarios.
-pub fn read_plans(
+pub fn read(
     file: &str,
     text: &str,
     scenarios: &[String],
     selects_scenarios: fn(&str) -> bool,
-) -> Result<Vec<CellPlan>, MatrixError> {
+) -> Result<Vec<MatrixCell>, MatrixError> {
     let text = rehearse_hcl::without_mark(text);
     let body = rehearse_hcl::text::parse_body(text).map_err(|error| MatrixError {
         file: file.to_owned(),
@@ -345,17 +338,17 @@ impl<'a> Reader<'a> {
         })
     }
 
-    fn check_cells(&mut self, plans: &[CellPlan]) {
-        for (at, plan) in plans.iter().enumerate() {
-            let name = &plan.cell.name;
-            if plans[..at].iter().any(|other| other.cell.name == *name) {
+    fn check_cells(&mut self, cells: &[MatrixCell]) {
+        for (at, cell) in cells.iter().enumerate() {
+            let name = &cell.name;
+            if cells[..at].iter().any(|other| other.name == *name) {
                 let message =
                     format!("two cells are called `{name}`: give the groups different names");
                 self.problem(None, message);
             }
         }
-        for plan in plans.iter().filter(|plan| plan.cell.runner.is_empty()) {
-            let name = &plan.cell.name;
+        for cell in cells.iter().filter(|cell| cell.runner.is_empty()) {
+            let name = &cell.name;
             let message =
                 format!("cell `{name}` has no runner: its architecture is missing in `runners`");
             self.problem(None, message);

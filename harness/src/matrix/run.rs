@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::Command;
 
-use super::CellPlan;
+use super::MatrixCell;
 use crate::failure::Failure;
 use crate::runs::{self, CONFIRMATIONS};
 
@@ -71,10 +71,10 @@ pub(super) fn check_written_option(word: &str) -> Result<(), String> {
     }
 }
 
-impl CellPlan {
+impl MatrixCell {
     /// Returns the folder of its reports.
-    pub fn folder(&self, reports: &Path) -> Result<PathBuf, Failure> {
-        let name = &self.cell.name;
+    pub(crate) fn folder(&self, reports: &Path) -> Result<PathBuf, Failure> {
+        let name = &self.name;
         let is_plain = name
             .chars()
             .all(|letter| letter.is_ascii_alphanumeric() || "-_.+".contains(letter));
@@ -99,21 +99,20 @@ impl CellPlan {
     }
 
     fn command(&self, folder: &Path, seed: u64) -> io::Result<Command> {
-        let cell = &self.cell;
         let mut command = Command::new(std::env::current_exe()?);
         command
-            .args(["run", "--format=text", "--engine", &cell.engine, "--report"])
+            .args(["run", "--format=text", "--engine", &self.engine, "--report"])
             .arg(folder);
-        command.args([format!("--arch={}", cell.arch), format!("--seed={seed}")]);
-        if let Some(version) = &cell.version {
+        command.args([format!("--arch={}", self.arch), format!("--seed={seed}")]);
+        if let Some(version) = &self.version {
             command.arg(format!("--nomad-version={version}"));
         }
         command.args(&self.options);
         if self.has_names {
-            command.arg("--").args(&cell.scenarios);
+            command.arg("--").args(&self.scenarios);
         }
 
-        let is_strict = cell.engine != "simulator";
+        let is_strict = self.engine != "simulator";
         command
             .env("REHEARSE_STRICT", is_strict.to_string())
             .env_remove("GITHUB_STEP_SUMMARY");
@@ -155,7 +154,7 @@ impl CellPlan {
         }
         let status = child.wait().await.map_err(Failure::environment)?;
         let receipt = Receipt {
-            scenarios: self.cell.scenarios.clone(),
+            scenarios: self.scenarios.clone(),
             has_passed: status.success(),
             error,
         };

@@ -11,21 +11,28 @@ fn names() -> Vec<String> {
 }
 
 fn problems(text: &str) -> Vec<String> {
-    let error = read("m.hcl", text, &names()).expect_err("something is wrong");
+    let error = read("m.hcl", text, &names(), |_| false).expect_err("something is wrong");
     error.to_string().lines().map(str::to_owned).collect()
+}
+
+fn on(cells: &[MatrixCell], occasion: CellTrigger) -> Vec<&MatrixCell> {
+    cells
+        .iter()
+        .filter(|cell| cell.when.contains(&occasion))
+        .collect()
 }
 
 #[test]
 fn the_projects_matrix_covers_each_architecture_on_every_change() {
-    let matrix = read("ci/matrix.hcl", FILE, &names()).expect("it is right");
-    let cells = matrix.on(CellTrigger::Change);
+    let matrix = read("ci/matrix.hcl", FILE, &names(), |_| false).expect("it is right");
+    let cells = on(&matrix, CellTrigger::Change);
     for arch in [Arch::Amd64, Arch::Arm64, Arch::S390x] {
         assert!(cells.iter().any(|cell| cell.arch == arch), "{arch}");
     }
     let emulated: Vec<_> = cells.iter().filter(|cell| cell.emulated).collect();
     assert!(emulated.iter().all(|cell| cell.runner == "ubuntu-24.04"));
     assert!(emulated.iter().any(|cell| cell.arch == Arch::S390x));
-    let nightly = matrix.on(CellTrigger::Nightly);
+    let nightly = on(&matrix, CellTrigger::Nightly);
     assert!(nightly.iter().any(|cell| cell.arch == Arch::S390x));
     // A job waits for ever for a runner that the repository does not have.
     let of_github = ["ubuntu-24.04", "ubuntu-24.04-arm"];
@@ -45,11 +52,10 @@ fn the_projects_matrix_covers_each_architecture_on_every_change() {
 
 #[test]
 fn the_projects_matrix_runs_the_default_release_on_every_change() {
-    let matrix = read("ci/matrix.hcl", FILE, &names()).expect("it is right");
+    let matrix = read("ci/matrix.hcl", FILE, &names(), |_| false).expect("it is right");
     let default = Some(rehearse_cluster::engine::DEFAULT_VERSION);
     assert!(
-        matrix
-            .on(CellTrigger::Change)
+        on(&matrix, CellTrigger::Change)
             .iter()
             .any(|cell| cell.version == default)
     );
@@ -60,9 +66,8 @@ fn a_group_is_the_product_of_its_versions_and_architectures() {
     let text = "runners = { amd64 = \"a\", arm64 = \"b\" }\n\
         cells \"r\" {\n  when = [\"nightly\"]\n  engine = \"release\"\n\
         \x20 versions = [\"1.7.7\", \"1.8.4\"]\n  archs = [\"amd64\", \"arm64\"]\n}\n";
-    let matrix = read("m.hcl", text, &names()).expect("it is right");
+    let matrix = read("m.hcl", text, &names(), |_| false).expect("it is right");
     let cells: Vec<_> = matrix
-        .cells
         .iter()
         .map(|cell| (cell.name.as_str(), cell.runner.as_str()))
         .collect();
@@ -75,9 +80,9 @@ fn a_group_is_the_product_of_its_versions_and_architectures() {
             ("r-1.8.4-arm64", "b"),
         ]
     );
-    assert!(matrix.on(CellTrigger::Change).is_empty());
+    assert!(on(&matrix, CellTrigger::Change).is_empty());
     // Without `scenarios`, all of them run.
-    assert_eq!(matrix.cells[0].scenarios, names());
+    assert_eq!(matrix[0].scenarios, names());
 }
 
 #[test]
@@ -126,8 +131,8 @@ fn a_matrix_that_runs_nothing_or_nowhere_is_refused() {
 #[test]
 fn cells_without_archs_are_for_amd64() {
     let text = "cells \"a\" {\n  versions = [\"1.9.7\"]\n}\n";
-    let plans = read_plans("m.hcl", text, &names(), |_| false).unwrap();
-    let archs: Vec<_> = plans.iter().map(|plan| plan.cell.arch).collect();
+    let cells = read("m.hcl", text, &names(), |_| false).unwrap();
+    let archs: Vec<_> = cells.iter().map(|cell| cell.arch).collect();
     assert_eq!(archs, [Arch::Amd64]);
 }
 
@@ -135,11 +140,11 @@ fn cells_without_archs_are_for_amd64() {
 fn a_few_lines_are_enough_and_a_block_wins_over_the_defaults() {
     let text = "options = [\"--job-var=tag={arch}-{version}\"]\nversions = [\"1.9.7\"]\narchs = [\"arm64\"]\n\
                 cells \"a\" {}\ncells \"b\" {\n engine = \"simulator\"\n archs = [\"s390x\"]\n}\n";
-    let plans = read_plans("m.hcl", text, &names(), |_| false).unwrap();
-    assert_eq!(plans[0].options, ["--job-var=tag=arm64-1.9.7"]);
-    let cells: Vec<_> = plans
+    let cells = read("m.hcl", text, &names(), |_| false).unwrap();
+    assert_eq!(cells[0].options, ["--job-var=tag=arm64-1.9.7"]);
+    let cells: Vec<_> = cells
         .iter()
-        .map(|CellPlan { cell, .. }| (cell.name.as_str(), cell.runner.as_str(), cell.emulated))
+        .map(|cell| (cell.name.as_str(), cell.runner.as_str(), cell.emulated))
         .collect();
     assert_eq!(
         cells,

@@ -6,7 +6,7 @@ use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::Target as _;
 
 /// Returns a warning for each ignored setting. Empty if the agents are real Nomad, or do not answer.
-pub async fn warnings(cluster: &LocalCluster) -> Vec<String> {
+pub(crate) async fn warnings(cluster: &LocalCluster) -> Vec<String> {
     let set = &cluster.record().spec.set;
     if set.is_empty() || !cluster.engine().simulated {
         return Vec::new();

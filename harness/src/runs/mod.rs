@@ -8,7 +8,7 @@ mod cluster_slot;
 pub mod differences;
 mod from;
 mod history;
-pub mod ignored_settings;
+pub(crate) mod ignored_settings;
 mod new_clusters;
 mod report_lock;
 mod reporter;
@@ -134,7 +134,11 @@ impl ScenarioRun {
     }
 
     /// Creates the folder for the run's report. `options` are those for [`repeat_command`].
-    pub fn folder(&self, reporter: &Reporter, options: &str) -> Result<ReportFolder, Failure> {
+    pub(crate) fn folder(
+        &self,
+        reporter: &Reporter,
+        options: &str,
+    ) -> Result<ReportFolder, Failure> {
         let folder = ReportFolder::create(&reporter.folder, &self.scenario.name)
             .map_err(|error| Failure::environment(error).hint("rehearse run --report DIR"))?;
         let command = if reporter.mode() == JobTestMode::JobTest {

@@ -67,7 +67,7 @@ impl Default for Size {
 }
 
 impl Size {
-    pub fn agents(&self) -> u64 {
+    pub(crate) fn agents(&self) -> u64 {
         let regions = u64::try_from(self.regions.len()).unwrap_or(u64::MAX);
         regions.max(1) * (u64::from(self.servers) + u64::from(self.clients))
     }
@@ -103,7 +103,7 @@ impl NewClusters {
     }
 
     /// Returns the size of a cluster for a scenario. Options on the command line win over what the scenario needs.
-    pub fn size_for(&self, scenario: &Scenario) -> Size {
+    pub(crate) fn size_for(&self, scenario: &Scenario) -> Size {
         let scale = self.time_scale();
         let mut size = Size {
             time_scale: scale.min(scenario.max_time_scale.unwrap_or(scale)),
@@ -194,12 +194,12 @@ impl NewClusters {
     }
 
     /// Returns the requested time scale.
-    pub fn time_scale(&self) -> TimeScale {
+    pub(crate) fn time_scale(&self) -> TimeScale {
         self.request.engine.time_scale
     }
 
     /// Returns whether the options require simulated agents.
-    pub fn is_simulated(&self) -> bool {
+    pub(crate) fn is_simulated(&self) -> bool {
         self.request.engine.kind == EngineKind::Simulator
     }
 

@@ -146,11 +146,11 @@ impl Reporter {
     }
 
     /// Returns the secrets that the user has given to the command.
-    pub fn secrets(&self) -> &RunSecrets {
+    pub(crate) fn secrets(&self) -> &RunSecrets {
         &self.secrets
     }
 
-    pub fn printer(&self) -> &dyn Printer {
+    pub(crate) fn printer(&self) -> &dyn Printer {
         self.printer.as_ref()
     }
 
@@ -160,7 +160,7 @@ impl Reporter {
     }
 
     /// Adds the report of a run.
-    pub fn add(&self, number: usize, mut report: Report) {
+    pub(crate) fn add(&self, number: usize, mut report: Report) {
         if let Some(run) = lock(&self.planned).get(number) {
             report.failed_step_location = run.location_of_failed_step(&report);
         }

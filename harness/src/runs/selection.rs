@@ -183,7 +183,7 @@ impl ScenarioSelection {
         Ok(())
     }
 
-    pub fn find(&self) -> Result<Vec<ScenarioSource>, Failure> {
+    pub(crate) fn find(&self) -> Result<Vec<ScenarioSource>, Failure> {
         scenario::chosen(&self.patterns, Path::new(SCENARIO_FOLDER)).map_err(|errors| {
             let messages: Vec<_> = errors.iter().map(|error| with_causes(error)).collect();
             Failure::input(messages.join("\n")).hint("rehearse scenario list")

@@ -228,7 +228,7 @@ fn why_skipped(options: &RunOptions<'_>, scenario: &Scenario, size: &Size) -> Op
         && options.watched.is_none()
         && let Some(why) = scenario.not_simulated()
     {
-        return Some(why);
+        return Some(format!("scenario `{}` {why}", scenario.name));
     }
     new.wrong_agents(scenario, size)
 }

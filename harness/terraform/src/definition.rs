@@ -34,12 +34,12 @@ impl DeclaredItem<Block> {
     }
 
     /// Returns the block itself, followed by its overrides.
-    pub fn layers(&self) -> impl DoubleEndedIterator<Item = &Self> {
+    pub(crate) fn layers(&self) -> impl DoubleEndedIterator<Item = &Self> {
         std::iter::once(self).chain(&self.overrides)
     }
 
     /// Returns its nested blocks of a type. An override replaces all of them.
-    pub fn blocks<'a>(&'a self, name: &'a str) -> Vec<(&'a Block, &'a Origin)> {
+    pub(crate) fn blocks<'a>(&'a self, name: &'a str) -> Vec<(&'a Block, &'a Origin)> {
         let layer = self
             .layers()
             .rev()
@@ -65,7 +65,7 @@ pub struct ResourceId {
 
 impl ResourceId {
     /// Returns its address in the module, without a key.
-    pub fn address(&self) -> String {
+    pub(crate) fn address(&self) -> String {
         let begin = match (self.ephemeral, self.data) {
             (true, _) => "ephemeral.",
             (false, true) => "data.",

@@ -8,7 +8,7 @@ use serde::Deserialize;
 pub const DEFAULT: &str = "default";
 
 /// Returns Terraform's own folder: `TF_DATA_DIR`, or `.terraform`.
-pub fn data_folder(dir: &Path, given: Option<&Path>) -> PathBuf {
+pub(crate) fn data_folder(dir: &Path, given: Option<&Path>) -> PathBuf {
     dir.join(given.unwrap_or(Path::new(".terraform")))
 }
 

@@ -41,8 +41,9 @@ async fn every_law_that_the_simulator_breaks_is_documented() {
     };
     let version = target.engine().version.parse().unwrap();
     let cases = rehearse_conformance::cases();
-    let score = rehearse_conformance::run(target, &cases, &version, &options, |_| {}).await;
+    let score = rehearse_conformance::check(target, &cases, &version, &options, |_| {}).await;
     cluster.tear_down().await.unwrap();
+    let score = score.expect("no agent has ended");
     eprintln!("{}", score.sentence());
     let documented = documented();
     let broken: Vec<_> = score

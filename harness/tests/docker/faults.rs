@@ -75,7 +75,7 @@ async fn isolation_drops_packets_in_both_directions() {
     client.isolate_from(&peers).await.unwrap();
     target.pause(server.name()).await.unwrap();
     let all = [server.name().clone(), client.name().clone()];
-    target.start_agents(&all).await.unwrap();
+    target.start_agents(&all, &[]).await.unwrap();
     assert_eq!(
         target.state(server.name()).await.unwrap(),
         AgentState::Running

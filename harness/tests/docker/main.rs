@@ -116,6 +116,7 @@ fn main() {
         lasting_faults::tests(),
         leftovers::tests(),
         library::tests(),
+        library_jobs::tests(),
         live::tests(),
         live::lost::tests(),
         live::dry_run::tests(),

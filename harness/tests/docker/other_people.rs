@@ -6,7 +6,7 @@ use std::path::Path;
 
 use rehearse_cluster::docker::archive::{ArchiveContent, ImageRecipe};
 use rehearse_cluster::docker::{LayerPlan, labels};
-use rehearse_cluster::engine::workbench;
+use rehearse_cluster::engine::ProgramProvider;
 use rehearse_cluster::progress::ProgressReporter;
 use rehearse_nomad::spec::Arch;
 
@@ -176,14 +176,9 @@ resource "aws_autoscaling_group" "server" {
 /// Creates an image for user data that also contains a file. Returns its name.
 async fn image_with(sandbox: &Sandbox, path: &str, text: &str) -> String {
     let (docker, arch) = (sandbox.docker.as_ref(), Arch::host().unwrap());
-    let base = workbench(
-        None,
-        arch,
-        &sandbox.environment,
-        docker,
-        &ProgressReporter::silent(),
-    )
-    .await;
+    let progress = ProgressReporter::silent();
+    let provider = ProgramProvider::new(&sandbox.environment, docker, &progress);
+    let base = provider.workbench(None, arch).await;
     image_on(sandbox, &base.unwrap(), path, text).await
 }
 

@@ -265,7 +265,8 @@ async fn broken(cluster: &Cluster, cases: &[ConformanceCase]) -> Vec<(&'static s
         ..ConformanceOptions::default()
     };
     let version = target.engine().version.parse().unwrap();
-    let score = rehearse_conformance::run(target, cases, &version, &options, |_| {}).await;
+    let score = rehearse_conformance::check(target, cases, &version, &options, |_| {}).await;
+    let score = score.unwrap_or_else(|aborted| aborted.checked);
     let seen = |outcome: rehearse_conformance::CaseOutcome| match outcome.kept {
         CaseVerdict::Yes => None,
         CaseVerdict::No { seen } => Some((outcome.name, seen)),

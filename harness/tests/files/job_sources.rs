@@ -189,8 +189,12 @@ fn a_job_in_latin_1_is_rejected_with_its_line() {
             format!(r"mkdir jobs; LC_ALL=C tr @ '\366' <job >jobs/web.nomad; rehearse {command}");
         let (code, text) = shell(&[("job", &job)], &line);
         assert_eq!(code, Some(2), "{command}: {text}");
-        let wanted = "`jobs/web.nomad`: line 3 is not UTF-8: save the file as UTF-8";
-        assert!(text.contains(wanted), "{command}: {text}");
+        for wanted in [
+            "`jobs/web.nomad`",
+            "line 3 is not UTF-8: save the file as UTF-8",
+        ] {
+            assert!(text.contains(wanted), "{command}: {text}");
+        }
     }
 }
 

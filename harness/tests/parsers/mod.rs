@@ -136,6 +136,7 @@ fn read_matrix(text: &str, _: &Path) {
         "matrix.hcl",
         text,
         &["leader-failover".to_owned()],
+        |_| false,
     ));
 }
 

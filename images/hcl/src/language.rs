@@ -25,7 +25,7 @@ pub enum Named {
 
 impl Language {
     /// Returns the meaning of a function's name.
-    pub fn function(&self, name: &str) -> Named {
+    pub(crate) fn function(&self, name: &str) -> Named {
         for known in self.functions.split_whitespace() {
             let (own, computed) = known.split_once('=').unwrap_or((known, known));
             if own == name {
@@ -41,20 +41,14 @@ impl Language {
     }
 
     /// Returns whether it has any functions.
-    pub fn has_functions(&self) -> bool {
+    pub(crate) fn has_functions(&self) -> bool {
         !self.functions.is_empty()
-    }
-
-    /// Returns the names of all functions that are computed here.
-    pub fn functions(&self) -> impl Iterator<Item = &'static str> {
-        let functions = self.functions.split_whitespace();
-        functions.map(|known| known.split('=').next().unwrap_or(known))
     }
 }
 
 /// Terraform 1.15, with additional functions of OpenTofu 1.12: `base64gunzip`, `cidrcontains`,
 /// `urldecode`.
-pub static TERRAFORM: Language = Language {
+pub(crate) static TERRAFORM: Language = Language {
     functions: "\
         abs abspath alltrue anytrue base64decode base64encode base64gunzip base64gzip base64sha256 \
         base64sha512 basename can ceil chomp chunklist cidrcontains cidrhost cidrnetmask cidrsubnet \
@@ -114,7 +108,8 @@ mod tests {
     #[test]
     fn each_name_of_a_language_has_its_function() {
         for language in [&TERRAFORM, &JOB_FILES, &SCENARIOS] {
-            for name in language.functions() {
+            for known in language.functions.split_whitespace() {
+                let name = known.split('=').next().unwrap();
                 let Named::Computed(computed) = language.function(name) else {
                     panic!("{name}");
                 };

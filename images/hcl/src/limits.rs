@@ -4,11 +4,11 @@
 use super::value::Value;
 
 /// The maximum nesting depth of lists and objects.
-pub const LEVELS: usize = 128;
+pub(crate) const LEVELS: usize = 128;
 /// The maximum size of all texts in a value. An archive of 50 MB in base64 fits.
-pub const TEXT: usize = 128 << 20;
+pub(crate) const TEXT: usize = 128 << 20;
 /// The maximum number of elements in a value, on all levels together.
-pub const ELEMENTS: usize = 10_000_000;
+pub(crate) const ELEMENTS: usize = 10_000_000;
 
 /// Checks a value that others may contain.
 ///
@@ -64,11 +64,6 @@ impl Size {
         }
         Ok(())
     }
-}
-
-/// Returns the number of values in a value, including itself.
-pub fn elements(value: &Value) -> usize {
-    Walk::of(value).count()
 }
 
 /// Iterates over a value without recursion.

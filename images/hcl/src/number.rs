@@ -75,7 +75,7 @@ impl Number {
     }
 
     /// Returns whether a 64-bit binary fraction has exactly this value.
-    pub fn is_double(self) -> bool {
+    pub(crate) fn is_double(self) -> bool {
         let exponents = 1_i128 << 60;
         let digits = self.numerator.unsigned_abs();
         let significant = digits >> digits.trailing_zeros().min(127);
@@ -84,13 +84,8 @@ impl Number {
             && significant < 1 << f64::MANTISSA_DIGITS
     }
 
-    /// Returns whether it is an integer.
-    pub fn is_whole(self) -> bool {
-        self.denominator == 1
-    }
-
     /// Returns the sum; `None` if it does not fit.
-    pub fn plus(self, other: Self) -> Option<Self> {
+    pub(crate) fn plus(self, other: Self) -> Option<Self> {
         let left = self.numerator.checked_mul(other.denominator)?;
         let right = other.numerator.checked_mul(self.denominator)?;
         Self::fraction(
@@ -100,7 +95,7 @@ impl Number {
     }
 
     /// Returns the negative.
-    pub fn negated(self) -> Self {
+    pub(crate) fn negated(self) -> Self {
         Self {
             numerator: -self.numerator,
             ..self
@@ -108,7 +103,7 @@ impl Number {
     }
 
     /// Returns the product; `None` if it does not fit.
-    pub fn times(self, other: Self) -> Option<Self> {
+    pub(crate) fn times(self, other: Self) -> Option<Self> {
         Self::fraction(
             self.numerator.checked_mul(other.numerator)?,
             self.denominator.checked_mul(other.denominator)?,
@@ -116,7 +111,7 @@ impl Number {
     }
 
     /// Returns the quotient; `None` for a division by zero, or if it does not fit.
-    pub fn over(self, other: Self) -> Option<Self> {
+    pub(crate) fn over(self, other: Self) -> Option<Self> {
         Self::fraction(
             self.numerator.checked_mul(other.denominator)?,
             self.denominator.checked_mul(other.numerator)?,
@@ -124,7 +119,7 @@ impl Number {
     }
 
     /// Returns the remainder, with the sign of the dividend; `None` as for [`Number::over`].
-    pub fn remainder(self, other: Self) -> Option<Self> {
+    pub(crate) fn remainder(self, other: Self) -> Option<Self> {
         let quotient = self.over(other)?;
         let whole = Self {
             numerator: quotient.numerator / quotient.denominator,
@@ -134,7 +129,7 @@ impl Number {
     }
 
     /// Returns the largest integer that is not greater.
-    pub fn floor(self) -> Self {
+    pub(crate) fn floor(self) -> Self {
         Self {
             numerator: self.numerator.div_euclid(self.denominator),
             denominator: 1,
@@ -142,7 +137,7 @@ impl Number {
     }
 
     /// Returns the smallest integer that is not less.
-    pub fn ceil(self) -> Self {
+    pub(crate) fn ceil(self) -> Self {
         self.negated().floor().negated()
     }
 

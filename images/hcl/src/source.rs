@@ -188,7 +188,7 @@ impl Origin {
     }
 
     /// Returns the text of a span in the part.
-    pub fn text(&self, span: Range<usize>) -> &str {
+    pub(crate) fn text(&self, span: Range<usize>) -> &str {
         self.source
             .text
             .get(self.base + span.start..self.base + span.end)
@@ -290,7 +290,7 @@ pub struct Code {
 /// # Errors
 ///
 /// The first character that does not match, with line and column.
-pub fn parse_expression(origin: &Origin, length: usize) -> Result<Code, SyntaxError> {
+pub(crate) fn parse_expression(origin: &Origin, length: usize) -> Result<Code, SyntaxError> {
     // The parser only ignores line breaks between parentheses, so these are added. Therefore, spans
     // begin one byte before the part. This byte always exists, because it is the opening brace of the
     // template.

@@ -67,7 +67,11 @@ pub(super) enum Part {
 /// # Errors
 ///
 /// A directive that is not closed, or a syntax error in an expression, with its position.
-pub fn parse(origin: &Origin, length: usize, style: Style) -> Result<Vec<Node>, SyntaxError> {
+pub(crate) fn parse(
+    origin: &Origin,
+    length: usize,
+    style: Style,
+) -> Result<Vec<Node>, SyntaxError> {
     let mut parts = Cutter {
         origin,
         end: length,

@@ -67,7 +67,7 @@ impl ResourceValue {
 
     /// Returns an attribute for a reference to it. If the attribute is not configured, it is unknown until the resource
     /// is created, or until the data source is read.
-    pub fn asked_for(&self, name: &str, site: &Site) -> Value {
+    pub(crate) fn asked_for(&self, name: &str, site: &Site) -> Value {
         let address = format!("{}.{name}", self.address);
         match self.attribute(name) {
             // For a partly unknown text, use the address of the attribute as the expression, because the text may
@@ -426,7 +426,7 @@ impl Value {
     }
 
     /// Returns a set of the elements, without duplicates and in Terraform's order.
-    pub fn set_of(mut elements: Vec<Value>) -> Self {
+    pub(crate) fn set_of(mut elements: Vec<Value>) -> Self {
         elements.sort_by(Value::set_order);
         elements.dedup();
         Self::Set(elements)

@@ -35,7 +35,7 @@ pub fn set_scale(scale: f64) {
 }
 
 /// Returns how many times faster than in Nomad the timers run.
-pub fn scale() -> f64 {
+pub(crate) fn scale() -> f64 {
     SCALE.get().copied().unwrap_or(1.0)
 }
 

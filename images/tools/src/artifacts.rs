@@ -15,7 +15,7 @@ pub const PORT: u16 = 8080;
 pub const READY: &str = "serving artifacts";
 
 /// Runs the program, which takes no arguments.
-pub fn run(_args: &[String]) -> ExitCode {
+pub(crate) fn run(_args: &[String]) -> ExitCode {
     run_task(Ok(()), "usage: artifacts", async |()| {
         let Some(listener) = listen(PORT).await else {
             return ExitCode::FAILURE;

@@ -17,8 +17,8 @@ pub mod proc;
 pub mod processes;
 pub mod program;
 pub mod relay;
-pub mod selftest;
-pub mod stand_in;
+mod selftest;
+mod stand_in;
 pub mod stream;
 pub mod task;
 #[cfg(test)]

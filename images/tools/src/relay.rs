@@ -49,7 +49,7 @@ struct Relay {
     secret: [u8; 32],
 }
 
-pub fn run(args: &[String]) -> ExitCode {
+pub(crate) fn run(args: &[String]) -> ExitCode {
     crate::allow_all_open_files();
     if args == [STDIO] {
         let served = task::runtime().and_then(|runtime| runtime.block_on(serve_tunnel()));

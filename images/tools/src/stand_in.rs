@@ -45,7 +45,7 @@ struct Options {
 }
 
 /// Runs the program. `args` are the arguments after `stand-in`.
-pub fn run(args: &[String]) -> ExitCode {
+pub(crate) fn run(args: &[String]) -> ExitCode {
     run_task(parse(args), USAGE, async |options| serve(&options).await)
 }
 

@@ -67,12 +67,12 @@ struct Options {
 }
 
 /// Runs the workload. `args` are the arguments after `workload`.
-pub fn run(args: &[String]) -> ExitCode {
+pub(crate) fn run(args: &[String]) -> ExitCode {
     run_task(parse(args), USAGE, serve)
 }
 
 /// Runs one of the programs for sample jobs, or says what is wrong with its arguments.
-pub fn run_task<T>(
+pub(crate) fn run_task<T>(
     options: Result<T, String>,
     usage: &str,
     serve: impl AsyncFnOnce(T) -> ExitCode,
@@ -94,7 +94,7 @@ pub fn run_task<T>(
 }
 
 /// Prints a line to the task's log. It is not an error if the log is closed.
-pub fn say(line: &str) {
+pub(crate) fn say(line: &str) {
     let mut out = std::io::stdout().lock();
     let _unread = writeln!(out, "{line}");
 }
@@ -251,7 +251,7 @@ fn address() -> Ipv4Addr {
         .unwrap_or(Ipv4Addr::UNSPECIFIED)
 }
 
-pub async fn listen(port: u16) -> Option<TcpListener> {
+pub(crate) async fn listen(port: u16) -> Option<TcpListener> {
     match TcpListener::bind((address(), port)).await {
         Ok(listener) => Some(listener),
         Err(error) => {
@@ -261,7 +261,7 @@ pub async fn listen(port: u16) -> Option<TcpListener> {
     }
 }
 
-pub async fn asked_to_end(term: &mut Signal, int: &mut Signal) -> &'static str {
+pub(crate) async fn asked_to_end(term: &mut Signal, int: &mut Signal) -> &'static str {
     tokio::select! {
         _ = term.recv() => "SIGTERM",
         _ = int.recv() => "SIGINT",

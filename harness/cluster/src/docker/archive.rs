@@ -85,7 +85,7 @@ impl ImageRecipe {
     }
 
     /// Adds a symbolic link.
-    pub fn link(&mut self, path: &str, target: &str) {
+    pub(crate) fn link(&mut self, path: &str, target: &str) {
         self.add(path, 0o777, 0, Kind::Link(target.to_owned()));
     }
 
@@ -122,7 +122,7 @@ impl ImageRecipe {
     ///
     /// # Errors
     /// If a file does not exist or cannot be accessed.
-    pub fn fingerprint(&self) -> io::Result<String> {
+    pub(crate) fn fingerprint(&self) -> io::Result<String> {
         use std::os::unix::fs::MetadataExt as _;
         let mut hash = Sha256::new();
         hash.update(format!("1 {} {:?} {:?}", self.arch, self.env, self.labels));
@@ -253,7 +253,7 @@ impl ImageArchive {
     }
 
     /// Returns the size of the archive in bytes, without headers.
-    pub fn size(&self) -> u64 {
+    pub(crate) fn size(&self) -> u64 {
         self.layer_bytes
     }
 
@@ -261,7 +261,7 @@ impl ImageArchive {
     ///
     /// # Errors
     /// If a file can no longer be read, or has changed since it was hashed.
-    pub fn write(&self, out: impl Write) -> io::Result<()> {
+    pub(crate) fn write(&self, out: impl Write) -> io::Result<()> {
         let config_name = format!("{}.json", self.digest);
         let manifest = json!([{
             "Config": config_name,
@@ -289,7 +289,7 @@ impl ImageArchive {
     }
 
     /// Returns the archive as a stream, which is written on its own thread.
-    pub fn stream(self) -> BoxStream<'static, io::Result<Bytes>> {
+    pub(crate) fn stream(self) -> BoxStream<'static, io::Result<Bytes>> {
         self.pieces(|archive, out| archive.write(out))
     }
 
@@ -404,7 +404,7 @@ pub(crate) fn of_files<'a>(
 
 /// Returns a tar archive of files and folders, for a container that was not started yet. Everything
 /// belongs to `owner`.
-pub fn upload(owner: u32, folders: &[(&str, u32)], files: &[(String, &str)]) -> Bytes {
+pub(crate) fn upload(owner: u32, folders: &[(&str, u32)], files: &[(String, &str)]) -> Bytes {
     let folders = folders
         .iter()
         .map(|(path, mode)| (format!("{path}/"), *mode, Directory, &[][..]));

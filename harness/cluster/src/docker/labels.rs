@@ -12,13 +12,13 @@ pub const RUN: &str = "rehearse.run";
 /// `server`, `client`, [`TOOL`], [`RESPONDER`], [`PROXY`], [`KEEPER`], [`RELAY`], `deputy`, or `task`.
 pub const ROLE: &str = "rehearse.role";
 /// Role of short-lived helper containers.
-pub const TOOL: &str = "tool";
+pub(crate) const TOOL: &str = "tool";
 /// Role of the container that answers in place of AWS.
-pub const RESPONDER: &str = "responder";
+pub(crate) const RESPONDER: &str = "responder";
 /// Role of the container that answers clients in place of a Docker engine.
-pub const PROXY: &str = "proxy";
+pub(crate) const PROXY: &str = "proxy";
 /// Role of the container that keeps data in memory as long as the cluster exists.
-pub const KEEPER: &str = "keeper";
+pub(crate) const KEEPER: &str = "keeper";
 /// Role of the container through which a machine without a route to containers reaches tasks.
 pub const RELAY: &str = "relay";
 /// Role of the container that removes its cluster if the reaper is killed.
@@ -27,13 +27,13 @@ pub(crate) const DEPUTY: &str = "deputy";
 pub const AGENT: &str = "rehearse.agent";
 /// The process that made it: machine, boot, process ID and start time, as written by
 /// [`rehearse_nomad::owner::OwnerProcess`].
-pub const OWNER: &str = "rehearse.owner";
+pub(crate) const OWNER: &str = "rehearse.owner";
 /// When a cluster that never became ready can be removed by anyone, in seconds since 1970.
-pub const EXPIRES: &str = "rehearse.expires";
+pub(crate) const EXPIRES: &str = "rehearse.expires";
 /// The cluster's folder on the owner's machine.
 pub const FOLDER: &str = "rehearse.folder";
 /// The agents' program, e.g. `simulator 1.8.3`.
-pub const ENGINE: &str = "rehearse.engine";
+pub(crate) const ENGINE: &str = "rehearse.engine";
 /// On images: what they were made from, so that newer ones can replace them.
 pub const ORIGIN: &str = "rehearse.origin";
 
@@ -60,12 +60,12 @@ pub(crate) fn set(labels: &mut Labels, key: &str, value: impl ToString) {
 
 /// Returns whether an object belongs to a short-lived helper. Its labels may name the agent that it
 /// helps.
-pub fn is_tool(labels: &Labels) -> bool {
+pub(crate) fn is_tool(labels: &Labels) -> bool {
     get(labels, ROLE) == Some(TOOL)
 }
 
 /// Returns whether an object is the container of an agent.
-pub fn is_agent(labels: &Labels) -> bool {
+pub(crate) fn is_agent(labels: &Labels) -> bool {
     get(labels, AGENT).is_some() && !is_tool(labels)
 }
 
@@ -88,12 +88,12 @@ pub(crate) const SEALED: &str = "rehearse.sealed";
 /// On containers whose agent can be held back after their start. Those of earlier releases lack it.
 pub(crate) const CAN_HOLD: &str = "rehearse.can-hold";
 /// Hash of the cluster's specification.
-pub const SPEC: &str = "rehearse.spec";
+pub(crate) const SPEC: &str = "rehearse.spec";
 /// `true` on clusters that end with the process that made them (in tests).
-pub const EPHEMERAL: &str = "rehearse.ephemeral";
+pub(crate) const EPHEMERAL: &str = "rehearse.ephemeral";
 /// On the volume that marks a cluster as ready. A separate object is needed, because labels cannot be
 /// changed later.
-pub const READY: &str = "rehearse.ready";
+pub(crate) const READY: &str = "rehearse.ready";
 /// On the containers of Consul and Vault: their name, e.g. `consul.client-1`.
 pub(crate) const COMPANION: &str = "rehearse.companion";
 

@@ -37,8 +37,9 @@ pub use connect::{ConnectError, Origin, connect, is_named};
 pub(crate) use connect::{DaemonAddress, daemon_address};
 pub use live::Docker;
 pub use login::RegistryLogin;
+pub(crate) use subnets::free_subnets;
 pub(crate) use subnets::{PREFIX as NETWORK_BITS, free_in_range, free_loopback};
-pub use subnets::{SubnetTaken, UsedAddresses, free_subnets};
+pub use subnets::{SubnetTaken, UsedAddresses};
 
 /// Labels of a Docker object.
 pub type Labels = BTreeMap<String, String>;

@@ -81,7 +81,7 @@ impl Docker {
     ///
     /// # Errors
     /// If it does not answer.
-    pub async fn report(&self) -> Result<EngineReport, DockerError> {
+    pub(crate) async fn report(&self) -> Result<EngineReport, DockerError> {
         let info = ask("inspect", "engine", self.client.info()).await?;
         let positive = |number: Option<i64>| number.and_then(|n| u64::try_from(n).ok());
         let security = info.security_options.unwrap_or_default();
@@ -103,7 +103,7 @@ impl Docker {
     ///
     /// # Errors
     /// If the engine fails. If it refuses the container, this is not an error but a result.
-    pub async fn try_container(
+    pub(crate) async fn try_container(
         &self,
         specimen: &TestProgram,
         name: &str,

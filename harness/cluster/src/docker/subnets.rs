@@ -38,7 +38,7 @@ pub struct UsedAddresses {
 impl UsedAddresses {
     /// Collects the addresses that are used by Docker networks and by the routes of this machine (the
     /// text of `/proc/net/route`, if it exists).
-    pub fn new(networks: &[NetworkFacts], routes: Option<&str>) -> Self {
+    pub(crate) fn new(networks: &[NetworkFacts], routes: Option<&str>) -> Self {
         Self {
             networks: networks
                 .iter()
@@ -114,7 +114,7 @@ pub struct SubnetTaken;
 
 impl SubnetTaken {
     /// Returns the command that fixes it.
-    pub fn hint(&self) -> Option<String> {
+    pub(crate) fn hint(&self) -> Option<String> {
         Some("docker network prune    # or: rehearse sweep".to_owned())
     }
 }
@@ -128,7 +128,7 @@ const LOOPBACK: [(Ipv4Addr, u8); 1] = [(Ipv4Addr::new(127, 64, 0, 0), 10)];
 ///
 /// # Errors
 /// If all are in use.
-pub fn free_subnets(around: &UsedAddresses, seed: &str) -> Result<Vec<Subnet>, SubnetTaken> {
+pub(crate) fn free_subnets(around: &UsedAddresses, seed: &str) -> Result<Vec<Subnet>, SubnetTaken> {
     free_in(&POOLS, around, seed)
 }
 

@@ -11,5 +11,6 @@ mod probe;
 mod repair;
 
 pub use probe::{ProbeError, probe};
+pub use repair::DockerHostKind;
 pub(crate) use repair::qemu_name;
-pub use repair::{DockerHostKind, repair_command};
+pub(crate) use repair::repair_command;

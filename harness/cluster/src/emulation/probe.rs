@@ -37,7 +37,7 @@ pub enum ProbeError {
 
 impl ProbeError {
     /// Returns the command that repairs it.
-    pub fn hint(&self, place: DockerHostKind) -> Option<String> {
+    pub(crate) fn hint(&self, place: DockerHostKind) -> Option<String> {
         match self {
             Self::NotWorking(why) => Some(repair_command(&why.fault, why.arch, place)),
             Self::Docker(error) => error.hint(),

@@ -28,7 +28,7 @@ impl DockerHostKind {
     /// Finds out where containers run: `system` is the engine's name for its machine (empty if it was
     /// not asked), `local` whether the engine runs on this machine, `github_actions` whether this is a
     /// job of GitHub Actions.
-    pub fn find(system: &str, local: bool, github_actions: bool) -> Self {
+    pub(crate) fn find(system: &str, local: bool, github_actions: bool) -> Self {
         if system == "Docker Desktop" {
             Self::DockerDesktop
         } else if github_actions {
@@ -46,7 +46,11 @@ impl DockerHostKind {
 
 /// Returns the command to type (or, for GitHub Actions, the line to write in the workflow) that repairs
 /// the fault. A comment after `#` explains it.
-pub fn repair_command(fault: &EmulationFailure, arch: Arch, place: DockerHostKind) -> String {
+pub(crate) fn repair_command(
+    fault: &EmulationFailure,
+    arch: Arch,
+    place: DockerHostKind,
+) -> String {
     if let EmulationFailure::OtherArch { .. } = fault {
         return format!(
             "docker image rm -f $(docker image ls -q {REPOSITORY})    # a foreign one has {arch}'s name"

@@ -12,7 +12,7 @@ use crate::progress::ProgressReporter;
 /// Returns whether a program contains the `aws` provider of go-discover; `None` if its image has no
 /// tool to check that. The tool searches the program file, because the version does not say how it was
 /// built.
-pub async fn asks_aws(
+pub(crate) async fn asks_aws(
     program: &AgentProgram,
     arch: Arch,
     environment: &Environment,

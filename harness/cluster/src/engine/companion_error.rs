@@ -52,7 +52,7 @@ pub enum CompanionError {
 }
 
 impl CompanionError {
-    pub fn hint(&self) -> Option<String> {
+    pub(crate) fn hint(&self) -> Option<String> {
         match self {
             Self::Simulated => Some(
                 "rehearse up --engine binary --nomad-binary PATH    # or --engine release"

@@ -14,7 +14,7 @@ use super::{EngineError, EngineRequest};
 pub struct License(String);
 
 impl License {
-    pub fn text(&self) -> &str {
+    pub(crate) fn text(&self) -> &str {
         &self.0
     }
 }
@@ -52,7 +52,7 @@ pub enum LicenseError {
 ///
 /// # Errors
 /// If the version needs a licence and there is none, or if the file cannot be read.
-pub fn license(
+pub(crate) fn license(
     request: &EngineRequest,
     version: &Version,
     environment: &Environment,

@@ -59,17 +59,17 @@ pub use self::error::EngineError;
 
 pub(crate) use assembly::{BUILT_IN, NOMAD, USER as AGENT_USER};
 pub(crate) use built_in::find_native as find_built_in;
-pub use cloud::asks_aws;
+pub(crate) use cloud::asks_aws;
 pub use elf::ElfError;
-pub use license::{License, LicenseError, license};
+pub(crate) use license::license;
+pub use license::{License, LicenseError};
 pub use release::{ReleaseError, ReleaseSource};
 pub use tested::DEFAULT_VERSION;
-pub use tested::{TESTED, tested_text};
+pub(crate) use tested::{TESTED, tested_text};
 pub(crate) use tested::{have_run, tested_instead_of};
 pub use upgrade_program::UpgradeProgram;
 pub(crate) use upgrade_program::next_of;
 pub use upgrade_program::unsupported as unsupported_upgrade;
-pub use workbench::workbench;
 
 /// How long a program of this machine may take to answer, unless the user allows more.
 const ANSWER_MAX: Duration = Duration::from_secs(20);

@@ -8,7 +8,7 @@ use semver::Version;
 pub const DEFAULT_VERSION: Version = Version::new(2, 0, 5);
 
 /// All versions that the scenarios and the conformance suite have run with.
-pub const TESTED: &[Version] = &[
+pub(crate) const TESTED: &[Version] = &[
     Version::new(1, 1, 2),
     Version::new(1, 6, 5),
     Version::new(1, 7, 7),
@@ -26,7 +26,7 @@ const LAWS_CHECKED: &[Version] = &[
 ];
 
 /// Returns a note that says whether this project has been run on a version.
-pub fn tested_text(version: &Version) -> String {
+pub(crate) fn tested_text(version: &Version) -> String {
     if is_among(version, TESTED) {
         return format!("rehearse has been run on Nomad {version}");
     }

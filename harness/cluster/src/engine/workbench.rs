@@ -1,16 +1,13 @@
 //! Provides an image in which shell scripts run: one that was given, or one with this machine's own
 //! shell and usual programs.
 
-use rehearse_nomad::environment::Environment;
 use rehearse_nomad::spec::Arch;
 
 use super::{
     EngineContext, EngineError, EngineKind, EngineRequest, ProgramProvider, assembly, binary,
     fallback, image, images, userland,
 };
-use crate::docker::AgentRuntime;
 use crate::docker::archive::{ArchiveContent, ImageRecipe};
-use crate::progress::ProgressReporter;
 
 /// Folders that every distribution has, and that scripts write to.
 const FOLDERS: &[&str] = &[
@@ -160,24 +157,6 @@ const FOR_MACHINES: &[&str] = &[
     "gawk", "getopt", "lscpu", "mawk", "mknod", "numfmt", "patch", "perl", "pgrep", "printenv",
     "rev", "rsync", "truncate", "unzip", "uptime", "xxd", "xz", "yes",
 ];
-
-/// Returns the name of an image in which scripts run. `base` is an image of the user.
-///
-/// # Errors
-///
-/// [`EngineError`], if the image cannot be pulled, or if this machine does not have the programs for
-/// it.
-pub async fn workbench(
-    base: Option<&str>,
-    arch: Arch,
-    environment: &Environment,
-    docker: &dyn AgentRuntime,
-    progress: &ProgressReporter,
-) -> Result<String, EngineError> {
-    ProgramProvider::new(environment, docker, progress)
-        .workbench(base, arch)
-        .await
-}
 
 impl ProgramProvider<'_> {
     /// See [`workbench`].

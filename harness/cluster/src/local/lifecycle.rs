@@ -316,19 +316,11 @@ impl LocalCluster {
     }
 
     /// Stops agents at the same time, with SIGTERM and after [`STOP_WITHIN`] with SIGKILL. An agent that is
-    /// already stopped stays stopped.
+    /// already stopped stays stopped. Returns the agents that had to be killed.
     ///
     /// # Errors
     /// [`LifecycleError::Agent`] for the first agent that failed.
-    pub async fn stop_agents(&self, agents: &[AgentName]) -> Result<(), LifecycleError> {
-        self.stop_or_kill_agents(agents).await.map(drop)
-    }
-
-    /// Like [`LocalCluster::stop_agents`], and returns the agents that had to be killed.
-    ///
-    /// # Errors
-    /// [`LifecycleError::Agent`] for the first agent that failed.
-    pub async fn stop_or_kill_agents(
+    pub async fn stop_agents(
         &self,
         agents: &[AgentName],
     ) -> Result<Vec<(AgentName, Killed)>, LifecycleError> {
@@ -344,29 +336,14 @@ impl LocalCluster {
         Ok(killed)
     }
 
-    /// Starts agents with the same addresses and data: first all servers, then all clients. If an agent
-    /// is already running, it is resumed and its network repaired, in case a run was killed. The others
+    /// Starts agents with the same addresses and data: first all servers, then all clients. An agent that
+    /// runs already is resumed. Networks are repaired, in case a run was killed, but the `unhealed`
     /// start with the network faults and limits that they had. Waits until each agent answers, and returns
     /// those that run but do not answer, e.g. a client that waits for servers.
     ///
     /// # Errors
     /// [`LifecycleError::Agent`] or [`LifecycleError::Ended`] for the first agent that failed.
     pub async fn start_agents(
-        &self,
-        agents: &[AgentName],
-    ) -> Result<Vec<AgentName>, LifecycleError> {
-        let mut stopped = Vec::new();
-        for agent in agents {
-            let is_up = self.is_machine_up(agent).await;
-            if !is_up.map_err(|error| self.cannot("start", agent, error.into()))? {
-                stopped.push(agent.clone());
-            }
-        }
-        self.heal_and_start(agents, &stopped).await
-    }
-
-    /// Like [`LocalCluster::start_agents`], but heals the networks of all agents except the `unhealed`.
-    pub async fn heal_and_start(
         &self,
         agents: &[AgentName],
         unhealed: &[AgentName],

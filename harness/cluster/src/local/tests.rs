@@ -242,7 +242,7 @@ async fn data_of_a_fixed_size_are_kept_by_a_container_that_is_removed_with_the_c
     assert_eq!(cluster.lacks(Capability::Fill).await.unwrap(), lost);
     let agent = cluster.agents()[0].name.clone();
     cluster.kill(&agent).await.unwrap();
-    let error = cluster.start_agents(&[agent]).await.unwrap_err();
+    let error = cluster.start_agents(&[agent], &[]).await.unwrap_err();
     assert_eq!(
         error.to_string(),
         "the data of cluster `demo` were in memory (`--data-size`) and are lost"
@@ -667,7 +667,7 @@ async fn an_emulated_agent_that_ends_is_reported_with_the_broken_emulation() {
     let names: Vec<AgentName> = cluster.agents().iter().map(|a| a.name.clone()).collect();
 
     cluster.stop_agents(&names).await.unwrap();
-    let error = cluster.start_agents(&names[1..2]).await.unwrap_err();
+    let error = cluster.start_agents(&names[1..2], &[]).await.unwrap_err();
     assert_eq!(
         error.to_string(),
         "`server-2` on s390x (emulated) of cluster `demo` ended with exit code 255 after it was started: \
@@ -680,7 +680,7 @@ async fn an_emulated_agent_that_ends_is_reported_with_the_broken_emulation() {
         "rehearse doctor    # shows how to fix the emulation"
     );
     // Emulation is not the cause for an agent of this machine's own architecture.
-    let error = cluster.start_agents(&names[..1]).await.unwrap_err();
+    let error = cluster.start_agents(&names[..1], &[]).await.unwrap_err();
     let start = "`server-1` of cluster `demo` ended with exit code 255 after it was started: \
                 exec /usr/local/bin/nomad failed: No such file or directory\n";
     assert!(error.to_string().starts_with(start), "{error}");
@@ -697,7 +697,9 @@ async fn an_agent_that_runs_but_does_not_answer_is_returned() {
         .await
         .unwrap();
     tokio::time::pause();
-    let silent = cluster.start_agents(std::slice::from_ref(&client)).await;
+    let silent = cluster
+        .start_agents(std::slice::from_ref(&client), &[])
+        .await;
     assert_eq!(silent.unwrap(), [client]);
 }
 

@@ -35,7 +35,7 @@ pub use self::rotate::{RotateError, rotate};
 pub use self::tfvars::{TfvarsError, has_tfvar, read_tfvar, write_tfvars};
 
 /// Name of the file with the gossip key.
-pub const GOSSIP_FILE: &str = "gossip.key";
+pub(crate) const GOSSIP_FILE: &str = "gossip.key";
 
 /// Why the folder could not be created.
 #[derive(Debug, thiserror::Error)]
@@ -77,7 +77,7 @@ pub fn operator_network(text: &str) -> Result<(), String> {
 }
 
 /// Returns the folder for a kind of certificate.
-pub fn folder_of(kind: LeafKind) -> &'static str {
+pub(crate) fn folder_of(kind: LeafKind) -> &'static str {
     match kind {
         LeafKind::Server => "servers",
         LeafKind::Client => "clients",

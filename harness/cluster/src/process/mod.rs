@@ -33,7 +33,7 @@ pub use crate::docker::processes::ProcessRuntime;
 pub const ID: &str = "processes";
 
 /// Reported before jobs can run.
-pub const TASKS: &str = "jobs run as processes of this machine. They get their own environment, home directory and temporary \
+pub(crate) const TASKS: &str = "jobs run as processes of this machine. They get their own environment, home directory and temporary \
     directory, but can read and change your files: run only jobs that you trust";
 
 impl ProcessRuntime {

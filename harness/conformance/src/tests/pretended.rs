@@ -19,7 +19,7 @@ use tokio::net::TcpListener;
 
 use super::case;
 use crate::fixture::Fixture;
-use crate::{CaseVerdict, ConformanceOptions, cases, check, run};
+use crate::{CaseVerdict, ConformanceOptions, cases, check};
 
 const VERSION: Version = Version::new(1, 11, 3);
 
@@ -222,15 +222,14 @@ async fn after_an_agent_has_ended_laws_are_neither_kept_nor_broken() {
     assert_eq!((counts.kept, counts.broken), (1, 1));
     let unchecked: Vec<_> = ended.unchecked.iter().map(|case| case.name).collect();
     assert_eq!(unchecked, [laws[2].name, laws[3].name]);
-    let score = run(&cluster, &laws, &VERSION, &options, |_| {}).await;
-    assert_eq!((score.is_full(), score.outcomes.len()), (false, 4));
 }
 
 #[tokio::test]
 async fn a_law_about_a_second_server_does_not_apply_to_a_single_one() {
     let cluster = Pretended::answering("[]", |_| true).await;
     let laws = [case("joining_a_member_again_joins_one")];
-    let score = run(&cluster, &laws, &VERSION, &cluster.options(), |_| {}).await;
+    let score = check(&cluster, &laws, &VERSION, &cluster.options(), |_| {}).await;
+    let score = score.expect("no agent has ended");
     let why = "only with more than one server".to_owned();
     assert_eq!(score.outcomes[0].kept, CaseVerdict::Exempt { why });
 }

@@ -19,7 +19,7 @@ pub(crate) const STARTS: &[&str] = &["start", "restart", "enable", "reload-or-re
 /// These are the files that the agent's systemd unit or start command names with `-config`. By default,
 /// these are the files in `/etc/nomad.d`. Other options of the command line are returned as an
 /// additional file, which comes last.
-pub fn agent_files(booted: &BootedMachine) -> Vec<(String, String)> {
+pub(crate) fn agent_files(booted: &BootedMachine) -> Vec<(String, String)> {
     let commands = start_commands(booted);
     let mut paths = Vec::from_iter(commands.iter().flat_map(|words| config_options(words)));
     if paths.is_empty() {
@@ -79,7 +79,7 @@ pub(crate) fn is_read(path: &str, config_path: &str) -> bool {
 }
 
 /// Returns whether the agent runs after the first boot: it is started, or its service is enabled.
-pub fn starts_agent(booted: &BootedMachine) -> bool {
+pub(crate) fn starts_agent(booted: &BootedMachine) -> bool {
     starts_agent_of(booted, "nomad")
 }
 
@@ -99,7 +99,7 @@ client {
 "#;
 
 /// Returns whether Nomad's package is installed, but its agent is neither configured nor started.
-pub fn is_only_installed(booted: &BootedMachine) -> bool {
+pub(crate) fn is_only_installed(booted: &BootedMachine) -> bool {
     !starts_agent(booted) && matches!(&agent_files(booted)[..], [(_, text)] if is_of_package(text))
 }
 
@@ -116,7 +116,7 @@ pub(crate) fn enables_anything(files: &[(String, String)]) -> bool {
 }
 
 /// Returns whether the agent of a program, e.g. of Consul, runs after the first boot.
-pub fn starts_agent_of(booted: &BootedMachine, program: &str) -> bool {
+pub(crate) fn starts_agent_of(booted: &BootedMachine, program: &str) -> bool {
     let is_match = |word: &str| {
         let word = word.strip_suffix(".service").unwrap_or(word);
         word.strip_prefix(program)
@@ -139,7 +139,7 @@ fn started_by_scripts(booted: &BootedMachine, program: &str) -> Vec<Vec<String>>
 
 /// Returns the cloud auto-join strings of Consul's agent. Strings that the machine
 /// changes later are omitted.
-pub fn consul_joins(booted: &BootedMachine) -> Vec<String> {
+pub(crate) fn consul_joins(booted: &BootedMachine) -> Vec<String> {
     // A quoted cloud auto-join string, e.g. `"provider=aws tag_key=a"`.
     let cloud_join = regex!(
         r#""(?<a>(?:[^"\\\n]|\\.)*provider=(?:[^"\\\n]|\\.)*)"|'(?<b>[^'\n]*provider=[^'\n]*)'"#
@@ -170,7 +170,7 @@ pub fn consul_joins(booted: &BootedMachine) -> Vec<String> {
 
 /// Returns whether the Consul agent on the machine denies the requests of the Nomad agent: its default ACL policy is
 /// `deny`, and no setting gives Nomad a token. Scripts that call `consul acl` may change that.
-pub fn consul_denies(booted: &BootedMachine) -> bool {
+pub(crate) fn consul_denies(booted: &BootedMachine) -> bool {
     // A setting that gives a token to Nomad's requests: in Consul's configuration, in Nomad's, or in the environment.
     let token = regex!(
         r#"(?s)tokens"?\s*[=:]?\s*\{[^}]*\bdefault"?\s*[=:]|\bacl_token"?\s*[=:]|\bconsul"?\s*[=:]?\s*\{[^}]*\btoken"?\s*[=:]|CONSUL_HTTP_TOKEN|allow_unauthenticated"#

@@ -9,7 +9,7 @@ use rehearse_plan::aws::{AwsCluster, PackerImage, PlannedMachine};
 /// image mentions Nomad.
 pub fn take_out_others(cluster: &mut AwsCluster, dir: &Path) -> Vec<String> {
     let images = PackerImage::find_near(dir);
-    cluster.take_out_others_except(|machine| !images.is_empty() && may_be_made(machine))
+    cluster.take_out_others(|machine| !images.is_empty() && may_be_made(machine))
 }
 
 /// Returns whether a machine has no user data, and mentions Nomad elsewhere.

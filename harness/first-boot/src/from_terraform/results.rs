@@ -39,7 +39,7 @@ pub struct BootResults {
 
 impl BootResults {
     /// Creates an empty list for user data that runs in this image; by default, in one that is made here.
-    pub fn new(image: Option<String>) -> Self {
+    pub(crate) fn new(image: Option<String>) -> Self {
         Self {
             image,
             ..Self::default()

@@ -102,7 +102,7 @@ pub enum CredentialsError {
 
 impl CredentialsError {
     /// Returns the command that fixes it.
-    pub fn hint(&self) -> Option<String> {
+    pub(crate) fn hint(&self) -> Option<String> {
         Some(match self {
             Self::None { .. } | Self::Half { .. } => {
                 "export AWS_PROFILE=NAME    # or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"

@@ -79,7 +79,7 @@ impl AwsClient {
     }
 
     /// Returns the instances with a tag, in any state.
-    pub async fn instances_with_tag(
+    pub(crate) async fn instances_with_tag(
         &self,
         key: &str,
         value: &str,
@@ -201,22 +201,22 @@ impl AwsClient {
     }
 
     /// Stops a machine. Its disk is kept.
-    pub async fn stop_instance(&self, id: &str) -> Result<(), AwsError> {
+    pub(crate) async fn stop_instance(&self, id: &str) -> Result<(), AwsError> {
         self.change_state("StopInstances", id).await
     }
 
     /// Starts a stopped machine.
-    pub async fn start_instance(&self, id: &str) -> Result<(), AwsError> {
+    pub(crate) async fn start_instance(&self, id: &str) -> Result<(), AwsError> {
         self.change_state("StartInstances", id).await
     }
 
     /// Reboots a machine. It keeps its addresses.
-    pub async fn reboot_instance(&self, id: &str) -> Result<(), AwsError> {
+    pub(crate) async fn reboot_instance(&self, id: &str) -> Result<(), AwsError> {
         self.change_state("RebootInstances", id).await
     }
 
     /// Terminates a machine, which deletes it.
-    pub async fn terminate_instance(&self, id: &str) -> Result<(), AwsError> {
+    pub(crate) async fn terminate_instance(&self, id: &str) -> Result<(), AwsError> {
         self.change_state("TerminateInstances", id).await
     }
 

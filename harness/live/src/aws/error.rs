@@ -88,7 +88,7 @@ impl AwsError {
     }
 
     /// Returns whether the same call may succeed a moment later.
-    pub fn is_passing(&self) -> bool {
+    pub(crate) fn is_passing(&self) -> bool {
         match self {
             Self::Unreachable { .. } => true,
             // 501 comes from replacements for AWS that do not support the action.
@@ -102,7 +102,7 @@ impl AwsError {
     }
 
     /// Returns AWS's error code, if AWS replied.
-    pub fn code(&self) -> Option<&str> {
+    pub(crate) fn code(&self) -> Option<&str> {
         match self {
             Self::Refused { code, .. } => Some(code),
             _ => None,
@@ -110,7 +110,7 @@ impl AwsError {
     }
 
     /// Returns whether the credentials have expired. EC2 also returns `RequestExpired` for them.
-    pub fn is_of_ended_credentials(&self) -> bool {
+    pub(crate) fn is_of_ended_credentials(&self) -> bool {
         let codes = ["ExpiredToken", "ExpiredTokenException", "RequestExpired"];
         self.code().is_some_and(|code| codes.contains(&code))
     }

@@ -49,7 +49,7 @@ pub enum Service {
 
 impl Service {
     /// Returns its name in addresses and signatures.
-    pub fn word(self) -> &'static str {
+    pub(crate) fn word(self) -> &'static str {
         match self {
             Self::AutoScaling => "autoscaling",
             Self::Ec2 => "ec2",
@@ -139,12 +139,12 @@ impl AwsClient {
     }
 
     /// Returns the region of this client.
-    pub fn region(&self) -> &str {
+    pub(crate) fn region(&self) -> &str {
         &self.region
     }
 
     /// Returns the address of a service.
-    pub fn endpoint(&self, service: Service) -> String {
+    pub(crate) fn endpoint(&self, service: Service) -> String {
         let word = service.word();
         let given = self.environment.endpoints.get(word);
         let given = given.or(self.environment.endpoint.as_ref());

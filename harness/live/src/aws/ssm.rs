@@ -24,14 +24,17 @@ pub struct SsmInvocation {
 
 impl SsmInvocation {
     /// Returns whether it has ended, successfully or not.
-    pub fn is_over(&self) -> bool {
+    pub(crate) fn is_over(&self) -> bool {
         !["Pending", "InProgress", "Delayed", "Cancelling"].contains(&self.status.as_str())
     }
 }
 
 impl AwsClient {
     /// Returns which of these machines Systems Manager can reach now.
-    pub async fn reached_by_ssm(&self, ids: &[String]) -> Result<BTreeSet<String>, AwsError> {
+    pub(crate) async fn reached_by_ssm(
+        &self,
+        ids: &[String],
+    ) -> Result<BTreeSet<String>, AwsError> {
         /// The limit of AWS for the values of a filter.
         const IDS_MAX: usize = 100;
         let mut online = BTreeSet::new();
@@ -62,7 +65,7 @@ impl AwsClient {
     }
 
     /// Runs a shell script as root on a machine. Returns the ID of the command.
-    pub async fn send_command(
+    pub(crate) async fn send_command(
         &self,
         id: &str,
         script: &str,
@@ -106,7 +109,7 @@ impl AwsClient {
     }
 
     /// Returns the state of a command; `None` if Systems Manager does not know it yet.
-    pub async fn command(
+    pub(crate) async fn command(
         &self,
         command: &str,
         id: &str,

@@ -15,7 +15,7 @@ pub struct Caller {
 
 impl AwsClient {
     /// Returns the identity to which the credentials belong. This needs no permission.
-    pub async fn caller(&self) -> Result<Caller, AwsError> {
+    pub(crate) async fn caller(&self) -> Result<Caller, AwsError> {
         let xml = self.query(Service::Sts, "2011-06-15", ACTION, &[]).await?;
         let document = roxmltree::Document::parse(&xml)
             .map_err(|error| AwsError::unreadable(ACTION, error))?;

@@ -47,7 +47,7 @@ pub struct Refused {
 
 impl Refused {
     /// Returns a hint for the user.
-    pub fn hint(&self) -> String {
+    pub(crate) fn hint(&self) -> String {
         "terraform plan    # shows whether the outputs are up to date; only machines of the state, with \
             the cluster's tag, are ever changed"
             .to_owned()
@@ -58,7 +58,7 @@ impl Refused {
 ///
 /// # Errors
 /// The error of AWS.
-pub async fn discover(
+pub(crate) async fn discover(
     attachment: &AwsClusterDescription,
     aws: &AwsClient,
 ) -> Result<MachineDiscovery, AwsError> {
@@ -161,7 +161,7 @@ pub(crate) fn mismatch(
 
 impl MachineDiscovery {
     /// Returns the reasons why machines must not be changed.
-    pub fn refusals(&self) -> Vec<String> {
+    pub(crate) fn refusals(&self) -> Vec<String> {
         self.machines
             .iter()
             .filter_map(|machine| self.refusal(&machine.agent.name))
@@ -178,7 +178,7 @@ impl MachineDiscovery {
     }
 
     /// Returns the machine of an agent, if it may be changed.
-    pub fn instance(&self, agent: &AgentName) -> Option<&Ec2Instance> {
+    pub(crate) fn instance(&self, agent: &AgentName) -> Option<&Ec2Instance> {
         let machine = self
             .machines
             .iter()
@@ -206,14 +206,6 @@ impl MachineDiscovery {
                 (!missing.is_empty()).then(|| format!("Systems Manager cannot reach {all}"))
             }
         }
-    }
-
-    /// Returns a text for users.
-    pub fn text(&self, attachment: &AwsClusterDescription) -> String {
-        self.text_with(
-            attachment,
-            self.without_ssm().map_or(Ok("Systems Manager"), Err),
-        )
     }
 
     /// `scripts` is what runs scripts on the machines, or why nothing can.

@@ -105,7 +105,7 @@ impl MachineJournal {
     }
 
     /// Returns the path of the file.
-    pub fn path(&self) -> &Path {
+    pub(crate) fn path(&self) -> &Path {
         self.0.path()
     }
 
@@ -118,7 +118,7 @@ impl MachineJournal {
     ///
     /// # Errors
     /// [`JournalError`]. The change must not be made then.
-    pub fn about_to(
+    pub(crate) fn about_to(
         &mut self,
         agent: &AgentName,
         instance_id: &str,
@@ -137,7 +137,7 @@ impl MachineJournal {
     ///
     /// # Errors
     /// [`JournalError`]. The change will be undone again later, which does no harm.
-    pub fn healed(&mut self, number: u64) -> Result<(), JournalError> {
+    pub(crate) fn healed(&mut self, number: u64) -> Result<(), JournalError> {
         self.0.healed(number)
     }
 }

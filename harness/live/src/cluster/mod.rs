@@ -37,7 +37,8 @@ use crate::attach::NomadCluster;
 use crate::aws::{AwsError, Ec2Instance, InstanceState};
 
 pub use attachment::{ApiCredentialFiles, AttachedAgent, AttachmentError, AwsClusterDescription};
-pub use discovery::{AgentMachine, MachineDiscovery, Refused, Row, discover};
+pub(crate) use discovery::discover;
+pub use discovery::{AgentMachine, MachineDiscovery, Refused, Row};
 pub use journal::{MachineChange, MachineJournal, MachineJournalEntry};
 pub(crate) use machines::ScriptTransport;
 pub use machines::{AwsTimeouts, LiveMachines, MachineError};
@@ -94,7 +95,7 @@ const NEED_SSM: [Capability; 4] = [
 ];
 
 /// Returns the capabilities of a live cluster, with or without Systems Manager.
-pub fn capabilities(with_ssm: bool) -> BTreeSet<Capability> {
+pub(crate) fn capabilities(with_ssm: bool) -> BTreeSet<Capability> {
     let scripts = NEED_SSM.into_iter().filter(|_| with_ssm);
     scripts.chain([Capability::StopStart]).collect()
 }
@@ -143,7 +144,7 @@ impl LiveCluster {
     }
 
     /// Returns the machines.
-    pub fn machines(&self) -> &LiveMachines {
+    pub(crate) fn machines(&self) -> &LiveMachines {
         &self.machines
     }
 

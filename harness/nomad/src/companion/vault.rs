@@ -115,11 +115,6 @@ impl Companion {
         })
     }
 
-    /// Lets every task log in with this role, unless the role exists.
-    pub async fn add_role(&self, name: &str) -> Result<(), ApiError> {
-        self.accept_audiences(name, &[]).await
-    }
-
     /// Lets tasks log in with a role if their identity has one of these audiences. A missing role is created.
     pub async fn accept_audiences(&self, name: &str, audiences: &[&str]) -> Result<(), ApiError> {
         let _alone = WRITING.lock().await;

@@ -355,7 +355,7 @@ pub struct Substitution {
 mod tests {
     use super::*;
 
-    /// It is a released field, so scripts may rely on it.
+    /// Scripts may rely on the field.
     #[test]
     fn the_json_has_the_field_reading_even_without_notes() {
         let json = serde_json::to_value(Adoption::default()).unwrap();

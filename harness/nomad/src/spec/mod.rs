@@ -42,7 +42,7 @@ pub const DEFAULT_REGION: &str = "global";
 pub const DEFAULT_DATACENTER: &str = "dc1";
 
 /// Maximum number of clients: the addresses of all agents must fit into a /24.
-pub const CLIENTS_MAX: u16 = 200;
+pub(crate) const CLIENTS_MAX: u16 = 200;
 
 /// The specification of a cluster.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -157,7 +157,7 @@ impl ClusterSpec {
     }
 
     /// Returns an agent's architecture.
-    pub fn arch_of(&self, agent: &AgentName) -> Arch {
+    pub(crate) fn arch_of(&self, agent: &AgentName) -> Arch {
         self.agent_archs.get(agent).copied().unwrap_or(self.arch)
     }
 

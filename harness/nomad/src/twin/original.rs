@@ -226,9 +226,7 @@ pub struct OriginalCluster {
     pub groups: Vec<NodeGroup>,
     /// The number of clients that are in no group, because nothing is known of them.
     pub unread_clients: usize,
-    pub down_clients: usize,
     pub namespaces: Option<BTreeSet<String>>,
-    pub node_pools: Option<BTreeSet<String>>,
     pub(super) server_agents: Vec<OriginalAgent>,
     pub(super) objects: StoredObjects,
     /// What the inventory lacks, e.g. `namespace`.
@@ -284,7 +282,7 @@ impl OriginalCluster {
         let all_clients = clients.len();
         clients.retain(|client| client.parts().next().is_some());
         let objects = StoredObjects::new(details.cluster);
-        let names = |kind| (!details.not_read.contains_key(kind)).then(|| objects.names(kind));
+        let has_namespaces = !details.not_read.contains_key("namespace");
         let version = servers.iter().find_map(OriginalAgent::version);
         Self {
             source: source.to_owned(),
@@ -293,9 +291,7 @@ impl OriginalCluster {
             servers: servers.len(),
             unread_clients: all_clients - clients.len(),
             groups: group(clients),
-            down_clients: details.down.len(),
-            namespaces: names("namespace"),
-            node_pools: names("node_pool"),
+            namespaces: has_namespaces.then(|| objects.names("namespace")),
             server_agents: servers,
             objects,
             unread_parts: details.not_read.into_keys().collect(),

@@ -38,7 +38,7 @@ pub use self::machines::GROUP_TAG;
 pub use self::machines::ansible::{playbook_near, runs_ansible};
 pub use self::machines::packer::PackerImage;
 pub(crate) use self::machines::packer::PackerTemplates;
-pub use self::machines::processors::arch_of;
+pub(crate) use self::machines::processors::arch_of;
 pub use self::machines::provisioning::ProvisioningStep;
 pub use self::machines::{
     InstanceMetadataOptions, MachineVolume, PlannedMachine, UserData, UserDataRollout,
@@ -53,8 +53,8 @@ pub(crate) use self::network::joining::{
     JoinProblem, is_join, isolated_agents, wrong_server_count,
 };
 pub use self::network::joining::{join_problems, joined_by_script};
-pub use self::network::permissions::distrusts_ec2;
-pub use self::network::permissions::may_not_describe;
+pub(crate) use self::network::permissions::distrusts_ec2;
+pub(crate) use self::network::permissions::may_not_describe;
 pub(crate) use self::network::permissions::{place_of_policy, reads_all_parameters};
 pub use self::network::subnets::PossibleSubnet;
 pub use self::roles::other_programs::sets_up_nomad;
@@ -64,6 +64,7 @@ pub use self::user_data::agent_files::{AgentConfigEntry, MergedAgentConfig, Unpa
 pub use self::user_data::downloads::image_downloads;
 pub use self::user_data::jinja::render_templates;
 pub use self::user_data::made_up::{PlaceholderMatcher, pem_body, source_of_invalid_key};
+pub use self::user_data::parts;
 pub use self::user_data::places::TextOrigins;
 pub use self::user_data::script::WrittenFile;
 pub(crate) use self::user_data::script::{edits, written_files};
@@ -73,7 +74,6 @@ pub use self::user_data::steps::{CloudInitScript, steps};
 pub use self::user_data::unit::SystemdUnit;
 pub use self::user_data::unread::UnreadPart;
 pub use self::user_data::words::words_of;
-pub use self::user_data::{cloud_config, parts};
 
 /// The cluster of a configuration.
 #[derive(Clone, Debug, Serialize)]
@@ -168,16 +168,9 @@ impl AwsCluster {
         }
     }
 
-    /// Removes the machines that do not run Nomad, e.g. a bastion. Returns one message for each
+    /// Removes the machines that do not run Nomad, e.g. a bastion, unless it `stays`. Returns one message for each
     /// resource, or for each removed instance if other instances of its resource stay.
-    pub fn take_out_others(&mut self) -> Vec<String> {
-        self.take_out_others_except(|_| false)
-    }
-
-    pub fn take_out_others_except(
-        &mut self,
-        stays: impl Fn(&PlannedMachine) -> bool,
-    ) -> Vec<String> {
+    pub fn take_out_others(&mut self, stays: impl Fn(&PlannedMachine) -> bool) -> Vec<String> {
         let others = Vec::from_iter(self.machines.extract_if(.., |machine| {
             machine.runs_another_program() && !stays(machine)
         }));

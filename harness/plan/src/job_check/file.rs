@@ -10,7 +10,7 @@ use rehearse_hcl::{encoding, without_mark};
 /// each server stores the job in Raft's log. From 512 KiB on, Raft warns that heartbeats may be late,
 /// and servers do not keep the source of jobs above 1 MB (`job_max_source_size`). No real job is
 /// ten times as large, and a file of that size can still be read in less than a second.
-pub const SIZE_MAX: u64 = 10 << 20;
+pub(crate) const SIZE_MAX: u64 = 10 << 20;
 
 /// Why a job file was not read.
 #[derive(Debug, thiserror::Error)]

@@ -34,7 +34,7 @@ use serde::Serialize;
 
 use self::terraform::AwsCluster;
 
-pub use self::file::{JobFileReadError, SIZE_MAX, read, read_bytes, searchable_text};
+pub use self::file::{JobFileReadError, read, read_bytes, searchable_text};
 pub use self::json::api_job_as_hcl;
 pub use self::recognise::is_job_file;
 pub use self::sources::{JobSourceText, SourceError};
@@ -42,10 +42,10 @@ pub use self::sources::{JobSourceText, SourceError};
 pub use self::job_files::{JobFileError, JobFileToCheck};
 
 /// The oldest version that is supported.
-pub const OLDEST: Version = Version::new(1, 1, 0);
+pub(crate) const OLDEST: Version = Version::new(1, 1, 0);
 
 /// Drivers on the nodes of local clusters. Others are missing because the agents do not run as root.
-pub const REHEARSED_DRIVERS: &[&str] = &["raw_exec", "docker"];
+pub(crate) const REHEARSED_DRIVERS: &[&str] = &["raw_exec", "docker"];
 
 /// How serious a finding is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -483,7 +483,7 @@ fn add_parser_problems(problems: &[JobspecError], body: &Body, log: &mut Finding
 }
 
 /// Returns the message that a value on the command line is for a variable that the job file does not have.
-pub fn undeclared(name: &str, body: &Body) -> String {
+pub(crate) fn undeclared(name: &str, body: &Body) -> String {
     format!("`--var {name}=...`: {}", undeclared_message(name, body))
 }
 

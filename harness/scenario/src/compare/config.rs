@@ -104,7 +104,7 @@ impl ConfigFileComparison {
     }
 
     /// Returns the differences that are drift.
-    pub fn drifts(&self) -> impl Iterator<Item = &ConfigDifference> {
+    pub(crate) fn drifts(&self) -> impl Iterator<Item = &ConfigDifference> {
         self.differences
             .iter()
             .filter(|difference| difference.declared.is_none())
@@ -152,15 +152,6 @@ fn why_expected(
 /// each other, otherwise those with the same position among the agents of their role. `declared` returns why a key of
 /// an agent cannot be the same.
 pub fn compare(
-    here: &[ComparedAgentConfig],
-    there: &[ComparedAgentConfig],
-    declared: &dyn Fn(&ComparedAgentConfig, &str) -> Option<String>,
-) -> ConfigFileComparison {
-    compare_local(here, LocalSettings::Presets, there, declared)
-}
-
-/// Like [`compare`], for any local cluster.
-pub fn compare_local(
     here: &[ComparedAgentConfig],
     local: LocalSettings,
     there: &[ComparedAgentConfig],
@@ -343,6 +334,14 @@ mod tests {
         None
     }
 
+    fn compare_presets(
+        here: &[ComparedAgentConfig],
+        there: &[ComparedAgentConfig],
+        declared: &dyn Fn(&ComparedAgentConfig, &str) -> Option<String>,
+    ) -> ConfigFileComparison {
+        compare(here, LocalSettings::Presets, there, declared)
+    }
+
     #[test]
     fn a_different_value_is_drift_with_its_position() {
         let here = agent(
@@ -354,7 +353,7 @@ mod tests {
             ],
         );
         let there = agent("a", &[("acl.enabled", json!("true"))]);
-        let outcome = compare(&[here], &[there], &nothing_declared);
+        let outcome = compare_presets(&[here], &[there], &nothing_declared);
         let drifts: Vec<_> = outcome.drifts().collect();
         assert_eq!(
             drifts.len(),
@@ -388,14 +387,14 @@ mod tests {
                 ("data_dir", json!("/a")),
             ],
         );
-        let outcome = compare(
+        let outcome = compare_presets(
             std::slice::from_ref(&here),
             &[agent("x", &[])],
             &nothing_declared,
         );
         assert_eq!(outcome.drifts().count(), 0, "{outcome:#?}");
         assert_eq!(outcome.differences.len(), 2);
-        let outcome = compare(
+        let outcome = compare_presets(
             &[agent("server-1", &[("log_level", json!("DEBUG"))])],
             &[agent("x", &[])],
             &|_, key| (key == "log_level").then(|| "asked for".to_owned()),
@@ -413,7 +412,7 @@ mod tests {
             value => [agent("a", &[(key, value)])],
         });
         [LocalSettings::Presets, LocalSettings::Adopted].map(|local| {
-            let outcome = compare_local(&here, local, &there, &nothing_declared);
+            let outcome = compare(&here, local, &there, &nothing_declared);
             let text = super::super::drifts::to_text(&outcome);
             assert!(!text.contains("hunter2"), "{text}");
             outcome.drifts().next().is_some()
@@ -475,7 +474,9 @@ mod tests {
             agent("server-2", &[("log_level", json!("WARN"))]),
         ];
         assert_eq!(
-            compare(&here, &there, &nothing_declared).drifts().count(),
+            compare_presets(&here, &there, &nothing_declared)
+                .drifts()
+                .count(),
             1
         );
     }
@@ -487,7 +488,7 @@ mod tests {
             agent("server-2", &[("log_level", json!("WARN"))]),
         ];
         let there = [agent("web-a", &[])];
-        let outcome = compare(&here, &there, &nothing_declared);
+        let outcome = compare_presets(&here, &there, &nothing_declared);
         assert_eq!(outcome.not_compared.len(), 1);
         let keys: Vec<&str> = outcome.drifts().map(|drift| drift.key.as_str()).collect();
         assert_eq!(keys, ["log_level", "servers"]);

@@ -140,7 +140,7 @@ impl Tolerances {
     }
 
     /// Returns the tolerance of a measurement.
-    pub fn of(&self, measure: &str) -> Tolerance {
+    pub(crate) fn of(&self, measure: &str) -> Tolerance {
         let patterns = self.0.iter().rev();
         let mut matching =
             patterns.filter(|(pattern, _)| Wildcards::Star.matches(pattern, measure));
@@ -217,7 +217,7 @@ impl Tolerance {
     }
 
     /// Returns a message if two values differ too much; `None` if not.
-    pub fn broken_by(self, value: f64, other: f64) -> Option<String> {
+    pub(crate) fn broken_by(self, value: f64, other: f64) -> Option<String> {
         match self {
             Self::Free => None,
             Self::Exact => (value.to_bits() != other.to_bits() && value != other)

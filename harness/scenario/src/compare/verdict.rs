@@ -18,7 +18,7 @@ pub enum Gate {
 
 impl Comparison {
     /// Returns the result. The headline, the page, the exit code and the library all show this value.
-    pub fn verdict(&self) -> Verdict {
+    pub(crate) fn verdict(&self) -> Verdict {
         let mut verdicts = Vec::new();
         for verdict in self.scenarios.iter().flat_map(|row| &row.verdicts) {
             verdicts.push(match verdict {

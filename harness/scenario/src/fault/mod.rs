@@ -35,7 +35,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 pub(crate) use self::overlap::AgentChange;
 pub(crate) use self::trace::Effect;
 pub(crate) use self::victims::Victims;
-pub use node::drain;
+pub(crate) use node::drain;
 
 /// Generates [`Fault`] from a table with the definition of each variant.
 macro_rules! faults {

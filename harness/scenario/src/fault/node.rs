@@ -89,7 +89,7 @@ async fn trace_ineligibility(target: &dyn Target, agent: &AgentName) -> Option<S
 ///
 /// # Errors
 /// If the agent has no node, or no server accepts the request in time.
-pub async fn drain(
+pub(crate) async fn drain(
     target: &dyn Target,
     agent: &AgentName,
     spec: &DrainSpec,

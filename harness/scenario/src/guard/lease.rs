@@ -286,7 +286,7 @@ impl Lease {
     }
 
     /// Returns whether somebody has removed it, or taken it over.
-    pub fn is_lost(&self) -> bool {
+    pub(crate) fn is_lost(&self) -> bool {
         self.state().is_lost
     }
 

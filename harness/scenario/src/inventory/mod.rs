@@ -1,4 +1,4 @@
-//! Takes and stores an [`Inventory`]: everything that Nomad's API shows of how a cluster is set up. Taking it only
+//! Takes an [`Inventory`]: everything that Nomad's API shows of how a cluster is set up. Taking it only
 //! reads.
 //!
 //! The keys of its `configuration` have their names from configuration files. All others are named as in the API, so a
@@ -11,11 +11,9 @@ mod summary;
 mod target;
 
 use std::collections::BTreeMap;
-use std::path::Path;
 
-use rehearse_nomad::inventory::{FILE, Inventory};
+use rehearse_nomad::inventory::Inventory;
 use rehearse_nomad::readable::ReadOnlyCluster as _;
-use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::setting::ValueStorage;
 use rehearse_nomad::target::Target;
 use serde_json::Value;
@@ -23,9 +21,6 @@ use serde_json::Value;
 pub use self::read::read;
 pub use self::summary::InventorySummary;
 use self::target::ReadableTarget;
-use crate::compare::LastResults;
-use crate::files::{ReportFolderError, write_whole};
-use crate::runner::hide;
 
 /// Values by their dotted paths.
 pub(crate) type Settings = BTreeMap<String, Value>;
@@ -36,20 +31,4 @@ pub async fn take(target: &dyn Target, storage: ValueStorage) -> Inventory {
     let mut inventory = read(&cluster, storage).await;
     made_up::forget_agents(cluster.outline(), &mut inventory);
     inventory
-}
-
-/// Writes an inventory into a report directory, without these secrets.
-pub fn store(
-    mut inventory: Inventory,
-    reports: &Path,
-    mut secrets: RunSecrets,
-) -> Result<InventorySummary, ReportFolderError> {
-    secrets.add_all(&inventory.tokens);
-    hide::in_inventory(&secrets, &mut inventory);
-
-    let file = reports.join(FILE);
-    let summary = InventorySummary::of(&inventory, &file);
-    write_whole(&file, &inventory.into_json())?;
-    LastResults::record_inventory(reports)?;
-    Ok(summary)
 }

@@ -45,7 +45,7 @@ struct Gap {
 }
 
 impl InventorySummary {
-    pub(super) fn of(inventory: &Inventory, file: &Path) -> Self {
+    pub(crate) fn of(inventory: &Inventory, file: &Path) -> Self {
         let details = inventory.details.as_ref();
         let down = details.iter().flat_map(|details| &details.down);
         let nodes = details.map(|details| details.nodes.clone());

@@ -30,7 +30,7 @@ pub struct HttpCheck {
 
 impl HttpCheck {
     /// Returns a `GET` request.
-    pub fn get(path: &str) -> Self {
+    pub(crate) fn get(path: &str) -> Self {
         Self {
             tls: false,
             method: Method::GET.to_string(),

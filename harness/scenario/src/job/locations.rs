@@ -66,7 +66,7 @@ impl GroupLines {
 impl JobSettingLocations {
     /// Reads a job's file. `place` returns the place of a line, which starts at 1.
     pub fn read(file: &str, content: &ParsedJobFile, place: &dyn Fn(usize) -> String) -> Self {
-        let text = &content.prepared.text;
+        let text = &content.text;
         let outline = JobSourceMap::read(file, text, content.blocks(), place);
         let ends: Vec<usize> = text.match_indices('\n').map(|(at, _)| at).collect();
         let place = |offset: usize| place(ends.partition_point(|end| *end < offset) + 1);

@@ -51,7 +51,7 @@ pub struct OwnService {
 impl OwnService {
     /// Returns the name of a measurement of this service in the report, because there may be several
     /// services.
-    pub fn measure_name(&self, name: &str) -> String {
+    pub(crate) fn measure_name(&self, name: &str) -> String {
         let label = if self.name == self.job {
             self.job.clone()
         } else {
@@ -323,7 +323,7 @@ impl ScenarioJob {
     }
 
     /// Returns whether a group has one instance. That promises to come back with its data, not to answer all the time.
-    pub fn is_single(&self, group: &str) -> bool {
+    pub(crate) fn is_single(&self, group: &str) -> bool {
         self.kind == JobKind::Service && count(self.first.group(group)) == 1
     }
 

@@ -65,7 +65,7 @@ pub enum AgentSelector {
 }
 
 /// The syntax of all ways to choose agents.
-pub const PICKS: &[Keyword<AgentSelector>] = &[
+pub(crate) const PICKS: &[Keyword<AgentSelector>] = &[
     Keyword::plain("leader", "the leading server", |_| AgentSelector::Leader),
     Keyword::plain("follower", "a random server that does not lead", |_| {
         AgentSelector::Follower
@@ -155,7 +155,7 @@ pub const PICKS: &[Keyword<AgentSelector>] = &[
 
 /// The internal name for a choice by names, which is written as the names themselves: `"server-1"`, or
 /// `["server-1", "client-2"]`. Its arguments are the names.
-pub const BY_NAME: &str = "named";
+pub(crate) const BY_NAME: &str = "named";
 
 fn required_role(args: &KeywordArguments) -> Role {
     role(args, "role").expect("it is required, and checked before")
@@ -243,7 +243,7 @@ impl AgentSelector {
     ///
     /// # Panics
     /// If the word is unknown. The parser makes sure that this cannot happen.
-    pub fn of((word, args): (&str, &KeywordArguments)) -> Self {
+    pub(crate) fn of((word, args): (&str, &KeywordArguments)) -> Self {
         if word == BY_NAME {
             let names = args.texts("names").into_values().map(AgentName);
             return Self::Named(names.collect());
@@ -307,7 +307,7 @@ const INTERVAL: Duration = Duration::from_millis(50);
 
 impl AgentSelector {
     /// Chooses among these agents.
-    pub async fn choose(
+    pub(crate) async fn choose(
         &self,
         agents: &AgentDirectory,
         rng: &mut StdRng,

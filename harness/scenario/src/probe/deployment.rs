@@ -109,7 +109,7 @@ pub(crate) fn judge(deployment: &Deployment, wanted: &DeploymentStatus) -> PollO
 }
 
 /// Returns a description of a deployment's state and counts.
-pub fn in_words(deployment: &Deployment) -> String {
+pub(crate) fn in_words(deployment: &Deployment) -> String {
     let groups = deployment.task_groups.iter().map(|(name, group)| {
         format!(
             "`{name}` {} of {} healthy, {} placed, {} unhealthy",

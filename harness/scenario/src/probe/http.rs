@@ -44,28 +44,6 @@ pub enum GetError {
     },
 }
 
-/// Returns the body of `http://IP:PORT/`.
-pub async fn get(at: (Ipv4Addr, u16), within: Duration) -> Result<String, GetError> {
-    TaskPort { at, relay: None }.get(within).await
-}
-
-/// Checks a service of the user like its own health check does. With a path, sends an HTTP request and
-/// accepts every status below 400. Without one, only checks that the port is open. Returns the body.
-pub async fn check_health(
-    at: (Ipv4Addr, u16),
-    path: Option<&str>,
-    within: Duration,
-) -> Result<String, GetError> {
-    let question = path.map_or(PortCheck::Open, |path| {
-        PortCheck::Http(HttpCheck::get(path))
-    });
-    let answer = TaskPort { at, relay: None }.ask(&question, within).await;
-    answer.map_err(|refusal| match refusal {
-        HttpProbeFailure::Error(error) => error,
-        lacks @ HttpProbeFailure::Lacks { .. } => GetError::Broken(lacks.to_string()),
-    })
-}
-
 /// Why a request to a task did not get the expected response.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
 pub(crate) enum HttpProbeFailure {

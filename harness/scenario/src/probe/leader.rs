@@ -86,7 +86,7 @@ pub(super) fn in_words(agents: &AgentDirectory, server: &AgentName, address: &st
 }
 
 /// Checks that all servers report the same leader, and that it is one of them.
-pub async fn look(agents: &AgentDirectory) -> PollOutcome<AgentName> {
+pub(crate) async fn look(agents: &AgentDirectory) -> PollOutcome<AgentName> {
     let opinions = opinions(agents).await;
     let mut reported = Vec::new();
     let mut seen = Vec::new();

@@ -48,7 +48,7 @@ pub(super) const WORD: Keyword<Condition> = Keyword {
 };
 
 /// How long an instance may take to answer.
-pub const ANSWER_WITHIN: Duration = Duration::from_secs(2);
+pub(crate) const ANSWER_WITHIN: Duration = Duration::from_secs(2);
 
 /// This many instances of a job are healthy, and each answers HTTP requests.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -167,7 +167,7 @@ pub struct AllocAddress {
 ///
 /// # Errors
 /// If no server answers, or the API returns an error.
-pub async fn place(
+pub(crate) async fn place(
     agents: &AgentDirectory,
     alloc: &str,
     port: &str,
@@ -237,7 +237,7 @@ impl VersionedAllocation {
 }
 
 /// Returns the value of a key in an instance's answer, which is a JSON object.
-pub fn said(body: &str, key: &str) -> Option<String> {
+pub(crate) fn said(body: &str, key: &str) -> Option<String> {
     let answer: Value = serde_json::from_str(body).ok()?;
     match answer.get(key)? {
         Value::String(text) => Some(text.clone()),

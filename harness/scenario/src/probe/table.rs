@@ -21,7 +21,9 @@ macro_rules! probes {
         pub const PROBES: &[Keyword<Condition>] = &[$($($syntax::$word,)?)+];
 
         /// The name of each of [`PROBES`], with its topic.
-        pub(crate) const PROBE_TOPICS: &[(&str, Topic)] = &[$($(($syntax::$word.name, Topic::$topic),)?)+];
+        #[cfg(test)]
+        pub(crate) const PROBE_TOPICS: &[(&str, crate::grammar::Topic)] =
+            &[$($(($syntax::$word.name, crate::grammar::Topic::$topic),)?)+];
 
         impl Condition {
             pub(crate) fn probe(&self) -> &dyn Probe {

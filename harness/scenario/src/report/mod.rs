@@ -16,7 +16,7 @@ pub(crate) mod scheduler;
 pub(crate) mod schema;
 pub(crate) mod text;
 mod verdict;
-pub mod windows;
+pub(crate) mod windows;
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -48,7 +48,7 @@ pub use verdict::Verdict;
 
 /// The version of the format of `result.json`. It is increased when a field is removed or changes its
 /// meaning.
-pub const SCHEMA: u32 = 1;
+pub(crate) const SCHEMA: u32 = 1;
 
 /// Returns how many runs had each result, e.g. `7 passed, 1 failed, 2 not run`.
 fn verdict_counts<'r>(reports: impl Iterator<Item = &'r Report> + Clone) -> String {

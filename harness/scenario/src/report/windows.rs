@@ -28,7 +28,7 @@ pub struct Leaderless {
 }
 
 /// Returns the faults of a run, the oldest first.
-pub fn fault_windows(timeline: &Timeline, end_ms: f64) -> Vec<FaultWindow> {
+pub(crate) fn fault_windows(timeline: &Timeline, end_ms: f64) -> Vec<FaultWindow> {
     let mut windows: Vec<(FaultWindow, bool)> = Vec::new();
     for event in &timeline.events {
         let Some(agent) = &event.agent else { continue };
@@ -59,7 +59,7 @@ pub fn fault_windows(timeline: &Timeline, end_ms: f64) -> Vec<FaultWindow> {
 
 /// Returns the periods without a leader, the oldest first. They are as exact as the intervals at which the
 /// runner asked the servers.
-pub fn leaderless(timeline: &Timeline) -> Vec<Leaderless> {
+pub(crate) fn leaderless(timeline: &Timeline) -> Vec<Leaderless> {
     let mut leaderships: Vec<&AgentStatePeriod> = timeline
         .stretches
         .iter()

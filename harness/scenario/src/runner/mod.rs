@@ -12,9 +12,10 @@ mod folder;
 mod gauge;
 mod guarded;
 mod heartbeat;
-pub(crate) mod hide;
+mod hide;
 mod hung;
 mod inject;
+mod inventory_file;
 mod jobs;
 mod machine;
 mod observe;
@@ -59,6 +60,7 @@ pub use crate::step::inputs::UserAgentConfig;
 pub use explain::explain_start;
 pub use folder::ReportFolder;
 pub use inject::inject_and_keep;
+pub use inventory_file::store_inventory;
 pub use machine::{BusyWatch, HostProblems};
 pub use recording::RunRecording;
 pub use request::{ClusterFate, RunRequest, TestInputs};
@@ -287,7 +289,7 @@ async fn why_skipped(
     request: &RunRequest,
 ) -> Option<String> {
     if let Some(why) = scenario.missing_on(target) {
-        return Some(why);
+        return Some(format!("scenario `{}` {why}", scenario.name));
     }
     if let (Some(command), None) = (scenario.first_command(), &request.command_variables) {
         return Some(format!(

@@ -9,7 +9,7 @@ use super::library::ScenarioSource;
 use super::reader::Reader;
 
 /// The name that selects all scenarios with an incident.
-pub const OUTAGES: &str = "outages";
+pub(crate) const OUTAGES: &str = "outages";
 
 /// The arguments of `incident`.
 const KEYS: [&str; 2] = ["what", "link"];

@@ -96,17 +96,19 @@ const SCRIPTS: &[(&str, &str)] = embedded!["scenarios", ".scenario.hcl":
 /// The name that selects [`APP_SCENARIOS`].
 pub const APP: &str = "app";
 pub const JOB_START: &str = "job-start";
+pub const JOB_ROLLOUT: &str = "job-rollout";
 pub const JOB_RESTART: &str = "job-restart";
 pub const JOB_TEMPLATE: &str = "job-template";
+pub const LEADER_FAILOVER: &str = "leader-failover";
 /// What tests an application, in this order.
 pub const APP_SCENARIOS: [&str; 7] = [
     JOB_START,
-    "job-rollout",
+    JOB_ROLLOUT,
     JOB_RESTART,
     JOB_TEMPLATE,
     "node-drain",
     "client-loss",
-    "leader-failover",
+    LEADER_FAILOVER,
 ];
 /// Without the user's jobs, they show nothing that the others do not.
 const APP_SCRIPTS: &[(&str, &str)] =
@@ -202,7 +204,7 @@ pub fn is_built_in_job(name: &str, hcl: &str) -> bool {
 }
 
 /// Returns the names of the built-in jobs.
-pub fn job_names() -> impl Iterator<Item = &'static str> + Clone {
+pub(crate) fn job_names() -> impl Iterator<Item = &'static str> + Clone {
     JOBS.iter().map(|(name, _)| *name)
 }
 

@@ -13,6 +13,7 @@ mod library;
 mod network_faults;
 mod problem;
 mod reader;
+#[cfg(test)]
 mod reference;
 mod script;
 mod value;
@@ -29,17 +30,14 @@ use serde::Serialize;
 use crate::step::{ExactCluster, Step, all_steps};
 
 pub use format::format;
-pub use incident::{OUTAGES, RealIncident};
+pub use incident::RealIncident;
 pub(crate) use job_file::job_id;
 pub use library::{
-    APP, APP_SCENARIOS, JOB_RESTART, JOB_START, JOB_TEMPLATE, is_built_in_job, left_out,
-    script_names, valid,
+    APP, APP_SCENARIOS, JOB_RESTART, JOB_ROLLOUT, JOB_START, JOB_TEMPLATE, LEADER_FAILOVER,
+    is_built_in_job, left_out, script_names, valid,
 };
-pub use library::{
-    LibraryError, ScenarioSource, built_in, built_in_scripts, chosen, job_names, scripts,
-};
+pub use library::{LibraryError, ScenarioSource, built_in, built_in_scripts, chosen, scripts};
 pub use problem::{ScenarioProblem, ScriptError};
-pub use reference::reference;
 pub use script::ParsedScript;
 pub use script::read;
 pub use variables::ScenarioVariable;
@@ -175,13 +173,11 @@ impl Scenario {
             .then_some(DataSize::USUAL)
     }
 
-    /// Returns why simulated agents cannot run the scenario, if one of its jobs needs something that they lack.
+    /// Returns why simulated agents cannot run the scenario, if one of its jobs needs something that they lack. It
+    /// completes "the scenario ...".
     pub fn not_simulated(&self) -> Option<String> {
         let (job, what) = job_file::first_not_simulated(&self.steps)?;
-        Some(format!(
-            "scenario `{}` submits `{job}`, in which {what} ({USE_NOMAD})",
-            self.name
-        ))
+        Some(format!("submits `{job}`, in which {what} ({USE_NOMAD})"))
     }
 
     /// Returns whether a version of Nomad meets its `needs`. A pre-release counts as the release that it leads to.
@@ -192,15 +188,14 @@ impl Scenario {
             .is_none_or(|wanted| wanted.matches(version) || wanted.matches(&release))
     }
 
-    /// Returns why the scenario cannot run on a target; `None` if it can.
+    /// Returns why the scenario cannot run on a target, to complete "the scenario ...". `None` if it can.
     pub fn missing_on(&self, target: &dyn Target) -> Option<String> {
         let absent = &self.needs() - target.capabilities();
         if !absent.is_empty() {
             let how_to_enable = absent.iter().find_map(|need| need.how_to_enable());
             return Some(format!(
-                "scenario `{}` needs {}, which cluster `{}` does not support{}",
-                self.name,
-                reference::quoted_list(absent.iter().map(|need| need.word())),
+                "needs {}, which cluster `{}` does not support{}",
+                crate::lists::quoted(absent.iter().map(|need| need.word())),
                 target.name(),
                 how_to_enable.map_or(String::new(), |how| format!(" (to get it: {how})"))
             ));
@@ -215,8 +210,7 @@ impl Scenario {
             && scale > most
         {
             return Some(format!(
-                "scenario `{}` runs at time scale {most} at most; cluster `{}` runs at {scale}",
-                self.name,
+                "runs at time scale {most} at most; cluster `{}` runs at {scale}",
                 target.name()
             ));
         }
@@ -226,8 +220,7 @@ impl Scenario {
             && !self.runs_on(&version)
         {
             return Some(format!(
-                "scenario `{}` needs Nomad {wanted}; cluster `{}` runs {version}",
-                self.name,
+                "needs Nomad {wanted}; cluster `{}` runs {version}",
                 target.name()
             ));
         }
@@ -236,16 +229,12 @@ impl Scenario {
 
     fn missing_agents(&self, target: &dyn Target) -> Option<String> {
         if let Some(what) = self.exact_cluster().missing_on(target) {
-            return Some(format!(
-                "scenario `{}` needs a cluster with {what}",
-                self.name
-            ));
+            return Some(format!("needs a cluster with {what}"));
         }
         let there = target.regions();
         if !self.regions.is_empty() && self.regions != there {
             return Some(format!(
-                "scenario `{}` needs the regions `{}`; cluster `{}` has `{}` (hint: rehearse up --region {})",
-                self.name,
+                "needs the regions `{}`; cluster `{}` has `{}` (hint: rehearse up --region {})",
                 self.regions.join("`, `"),
                 target.name(),
                 there.join("`, `"),
@@ -256,9 +245,8 @@ impl Scenario {
         let clients = agents_per_region(target, Role::Client);
         (servers < self.servers || clients < self.clients).then(|| {
             format!(
-                "scenario `{}` needs {} servers and {} clients; cluster `{}` has {servers} and \
+                "needs {} servers and {} clients; cluster `{}` has {servers} and \
                  {clients}",
-                self.name,
                 self.servers,
                 self.clients,
                 target.name()

@@ -7,13 +7,14 @@ use rehearse_nomad::target::Capability;
 use super::library;
 use crate::fault::Fault;
 use crate::grammar::{ArgumentPresence, ArgumentSyntax};
+use crate::lists::quoted;
 use crate::pick::PICKS;
 use crate::probe::{PROBE_TOPICS, PROBES};
 use crate::step::{ArgumentDependency, BlockLabelKind, FORMS, StepSyntax};
 use crate::workload::WORKLOADS;
 
 /// Returns the reference in Markdown.
-pub fn reference() -> String {
+pub(crate) fn reference() -> String {
     let mut text = String::new();
     write_index(&mut text);
     write_steps(&mut text);
@@ -23,10 +24,10 @@ pub fn reference() -> String {
     write_picks(&mut text);
     text.push_str("## Built-in jobs\n\n");
     let jobs = library::job_names().map(|name| format!("builtin.{name}"));
-    text.push_str(&format!("{}\n\n", quoted_list(jobs)));
+    text.push_str(&format!("{}\n\n", quoted(jobs)));
     text.push_str("## Capabilities\n\n");
     let words = Capability::ALL.iter().map(|capability| capability.word());
-    text.push_str(&format!("{}\n", quoted_list(words)));
+    text.push_str(&format!("{}\n", quoted(words)));
     text
 }
 
@@ -66,10 +67,10 @@ fn write_steps(text: &mut String) {
         match form.choice {
             ArgumentDependency::Free => {}
             ArgumentDependency::AtMostOne(names) => {
-                text.push_str(&format!("Give at most one of {}.\n\n", quoted_list(names)));
+                text.push_str(&format!("Give at most one of {}.\n\n", quoted(names)));
             }
             ArgumentDependency::AtLeastOne(names) => {
-                text.push_str(&format!("Give at least one of {}.\n\n", quoted_list(names)));
+                text.push_str(&format!("Give at least one of {}.\n\n", quoted(names)));
             }
         }
     }
@@ -103,7 +104,7 @@ fn write_faults(text: &mut String) {
             "| `{}` | {} | {} |\n",
             fault.name(),
             cell(fault.about()),
-            quoted_list(fault.needs().iter().map(|need| need.word()))
+            quoted(fault.needs().iter().map(|need| need.word()))
         ));
     }
     text.push('\n');
@@ -166,10 +167,6 @@ fn write_arguments(text: &mut String, args: &[ArgumentSyntax]) {
     text.push('\n');
 }
 
-pub(super) fn quoted_list(names: impl IntoIterator<Item = impl std::fmt::Display>) -> String {
-    Vec::from_iter(names.into_iter().map(|name| format!("`{name}`"))).join(", ")
-}
-
 fn cell(text: &str) -> String {
     text.replace('|', "\\|")
 }
@@ -179,5 +176,24 @@ fn capitalized(text: &str) -> String {
     match chars.next() {
         Some(first) => format!("{}{}", first.to_uppercase(), chars.as_str()),
         None => String::new(),
+    }
+}
+
+impl crate::grammar::Topic {
+    fn title(self) -> &'static str {
+        match self {
+            Self::Checks => "Check and wait",
+            Self::Faults => "Faults",
+            Self::Measurements => "Measurements",
+            Self::Structure => "Structure",
+            Self::Jobs => "Jobs",
+            Self::Deployments => "Deployments",
+            Self::Tasks => "Tasks and services",
+            Self::Clients => "Clients",
+            Self::Servers => "Servers",
+            Self::Upgrades => "Upgrades",
+            Self::Settings => "Settings and keys",
+            Self::Companions => "Consul and Vault",
+        }
     }
 }

@@ -93,7 +93,7 @@ fn every_job_in_the_folder_is_built_in() {
         .collect();
     files.retain(|name| name.ends_with(".hcl"));
     files.sort();
-    let mut known: Vec<_> = job_names()
+    let mut known: Vec<_> = library::job_names()
         .map(|name| format!("{name}.nomad.hcl"))
         .collect();
     known.sort();
@@ -135,7 +135,7 @@ fn the_json_of_a_step_has_its_name_and_its_own_arguments() {
 
 #[test]
 fn every_word_is_documented_and_every_example_is_valid() {
-    let reference = reference();
+    let reference = reference::reference();
     for form in FORMS {
         let word = format!("`{}", form.name);
         assert!(reference.contains(&word), "{}", form.name);
@@ -566,7 +566,9 @@ fn the_reference_in_the_docs_is_up_to_date() {
         .expect("it marks the reference's begin");
     let (shown, tail) = rest.split_once(END).expect("it marks the reference's end");
     let of_tests = regex::Regex::new(r"### `test_log`[^#]*|\| `test-crash`.*\n").unwrap();
-    let wanted = of_tests.replace_all(&reference(), "").into_owned();
+    let wanted = of_tests
+        .replace_all(&reference::reference(), "")
+        .into_owned();
     if std::env::var_os("REHEARSE_UPDATE_DOCS").is_some() {
         let whole = format!("{head}{BEGIN}{wanted}{END}{tail}");
         std::fs::write(&path, whole).expect("it can be written");

@@ -92,7 +92,7 @@ impl Step {
     }
 
     /// Returns the capabilities that the step and those inside it need.
-    pub fn needs(&self) -> Vec<Capability> {
+    pub(crate) fn needs(&self) -> Vec<Capability> {
         let mut needs = with_action!(self, action => action.needs());
         needs.extend(self.inner().iter().flat_map(Self::needs));
         needs

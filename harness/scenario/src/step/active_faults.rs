@@ -207,7 +207,7 @@ impl ActiveFaults {
     }
 
     /// Returns the agents with an active fault.
-    pub fn touched(&self) -> BTreeSet<AgentName> {
+    pub(crate) fn touched(&self) -> BTreeSet<AgentName> {
         &self.agents_with(|_| true) | &self.removed()
     }
 
@@ -220,7 +220,7 @@ impl ActiveFaults {
 
     /// Returns which of these agents have an active fault that affects them as a group. A partition with all
     /// of these agents on one side does not separate them, so it does not count.
-    pub fn touched_of(&self, agents: &BTreeSet<AgentName>) -> BTreeSet<AgentName> {
+    pub(crate) fn touched_of(&self, agents: &BTreeSet<AgentName>) -> BTreeSet<AgentName> {
         let all_partitioned =
             agents.is_subset(&self.agents_with(|fault| fault == Fault::Partition));
         let mut touched = self.agents_with(|fault| !(all_partitioned && fault == Fault::Partition));
@@ -229,12 +229,12 @@ impl ActiveFaults {
     }
 
     /// Returns all agents that had a fault at any time.
-    pub fn ever_touched(&self) -> BTreeSet<AgentName> {
+    pub(crate) fn ever_touched(&self) -> BTreeSet<AgentName> {
         lock(&self.ever_affected).clone()
     }
 
     /// Returns the agents whose process may not be running because of a fault.
-    pub fn may_be_down(&self) -> BTreeSet<AgentName> {
+    pub(crate) fn may_be_down(&self) -> BTreeSet<AgentName> {
         &self.agents_with(Fault::takes_down) | &self.removed()
     }
 }

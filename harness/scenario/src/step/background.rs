@@ -65,7 +65,7 @@ impl fmt::Display for Start {
 
 impl Action for Start {
     async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
-        let running = self.workload.start_in(workload_context(context));
+        let running = self.workload.start(workload_context(context));
         Ok(add(context, None, running).await)
     }
 

@@ -173,7 +173,7 @@ impl<'t> StepContext<'t> {
     }
 
     /// Returns a copy whose steps end when `cut` completes.
-    pub fn cut_by(&self, cut: Cut<'t>) -> Self {
+    pub(crate) fn cut_by(&self, cut: Cut<'t>) -> Self {
         Self {
             cut,
             ..self.clone()
@@ -182,7 +182,7 @@ impl<'t> StepContext<'t> {
 
     /// Returns a copy that injects no fault before `first` completes. The caller must make sure that `first`
     /// makes progress even if no step waits for it.
-    pub fn no_fault_before(&self, first: impl Future<Output = ()> + Send + 't) -> Self {
+    pub(crate) fn no_fault_before(&self, first: impl Future<Output = ()> + Send + 't) -> Self {
         Self {
             before_first_fault: first.boxed().shared(),
             ..self.clone()
@@ -316,7 +316,7 @@ impl<'t> StepContext<'t> {
     }
 
     /// Returns the agents of all regions.
-    pub fn everywhere(&self) -> AgentDirectory {
+    pub(crate) fn everywhere(&self) -> AgentDirectory {
         AgentDirectory::of(self.target)
     }
 
@@ -342,7 +342,7 @@ impl<'t> StepContext<'t> {
     }
 
     /// Returns the agents without an active fault. Only these are expected to work.
-    pub fn untouched(&self) -> AgentDirectory {
+    pub(crate) fn untouched(&self) -> AgentDirectory {
         let names = self.agents.all().iter();
         let names = names.map(|entry| entry.info.name.clone()).collect();
         let mut touched = self.ledger.touched();
@@ -461,7 +461,7 @@ impl<'t> StepContext<'t> {
     }
 
     /// Returns a time limit, adapted to the speed of the agents.
-    pub fn allowed(&self, limit: Duration) -> Duration {
+    pub(crate) fn allowed(&self, limit: Duration) -> Duration {
         self.target.engine().slowness.allowed(limit)
     }
 
@@ -482,7 +482,7 @@ impl<'t> StepContext<'t> {
     }
 
     /// Returns all measurements so far, the oldest first.
-    pub fn measures(&self) -> Vec<Measure> {
+    pub(crate) fn measures(&self) -> Vec<Measure> {
         self.lock().measures.clone()
     }
 
@@ -492,7 +492,7 @@ impl<'t> StepContext<'t> {
     }
 
     /// Returns the version to which agents were upgraded, if any.
-    pub fn upgraded(&self) -> Option<Version> {
+    pub(crate) fn upgraded(&self) -> Option<Version> {
         self.lock().upgraded.clone()
     }
 
@@ -517,7 +517,7 @@ impl<'t> StepContext<'t> {
     }
 
     /// Returns the changes that cannot be undone.
-    pub fn permanent_changes(&self) -> Vec<String> {
+    pub(crate) fn permanent_changes(&self) -> Vec<String> {
         self.lock().permanent_changes.clone()
     }
 

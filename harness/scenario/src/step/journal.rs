@@ -73,7 +73,7 @@ impl RunJournal {
     ///
     /// # Errors
     /// [`JournalError`]; it is `Busy` while a run is in progress.
-    pub fn open(path: &Path) -> Result<Self, JournalError> {
+    pub(crate) fn open(path: &Path) -> Result<Self, JournalError> {
         journal::JournalFile::open(path).map(Mutex::new).map(Self)
     }
 
@@ -81,7 +81,7 @@ impl RunJournal {
     ///
     /// # Errors
     /// [`JournalError`]. The run must not change anything then.
-    pub fn begin(&self, scenario: &str) -> Result<(), JournalError> {
+    pub(crate) fn begin(&self, scenario: &str) -> Result<(), JournalError> {
         let owner = OwnerProcess::this().to_string();
         let scenario = scenario.to_owned();
         self.record(RunChange::Begin { owner, scenario })

@@ -14,7 +14,7 @@ enum Part {
 ///
 /// # Errors
 /// A description of the problem.
-pub fn check_path(path: &str) -> Result<(), String> {
+pub(crate) fn check_path(path: &str) -> Result<(), String> {
     parse_path(path).map(drop)
 }
 

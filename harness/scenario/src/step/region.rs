@@ -34,7 +34,7 @@ pub(super) const FORM: StepSyntax = StepSyntax {
 };
 
 /// Returns the name of a measurement that was made in a region.
-pub fn measure_in(region: Option<&str>, name: &str) -> String {
+pub(crate) fn measure_in(region: Option<&str>, name: &str) -> String {
     match region {
         Some(region) => format!("{}_{name}", region.replace('-', "_")),
         None => name.to_owned(),

@@ -39,7 +39,7 @@ pub use load::HttpLoad;
 pub(crate) use load_result::{FailedRequest, LoadResults, ServiceLoadResult};
 pub use route::load_balancer;
 pub(crate) use route::{RequestOrigin, route};
-pub use writer::JOB_PREFIX as WRITER_JOB_PREFIX;
+pub(crate) use writer::JOB_PREFIX as WRITER_JOB_PREFIX;
 
 /// How often a watch looks for servers that were added.
 const LOOK_FOR_SERVERS: Duration = Duration::from_millis(20);
@@ -277,12 +277,7 @@ pub struct RunningWorkload {
 }
 
 impl Workload {
-    /// Starts the workload on agents that are not emulated.
-    pub fn start(&self, agents: &AgentDirectory, recorder: &TimelineRecorder) -> RunningWorkload {
-        self.start_in(WorkloadContext::new(agents, recorder))
-    }
-
-    pub(crate) fn start_in(&self, context: WorkloadContext) -> RunningWorkload {
+    pub(crate) fn start(&self, context: WorkloadContext) -> RunningWorkload {
         RunningWorkload::start(self, context, |context, not_ready| match self.clone() {
             Self::Writer { rate } => tokio::spawn(writer::run(context, rate, not_ready)),
             Self::Load {
@@ -345,7 +340,7 @@ impl RunningWorkload {
     }
 
     /// Stops the workload, waits for it and returns its result.
-    pub async fn stop(self) -> WorkloadOutcome {
+    pub(crate) async fn stop(self) -> WorkloadOutcome {
         self.stop_because(StopReason::AsPlanned).await
     }
 

@@ -62,7 +62,7 @@ pub(super) const WORD: Keyword<Workload> = Keyword {
 };
 
 /// The prefix of the jobs' names.
-pub const JOB_PREFIX: &str = "rehearse-writer-";
+pub(crate) const JOB_PREFIX: &str = "rehearse-writer-";
 /// How long reading the counters may take. The cluster should have a leader at that time.
 const READ_WITHIN: Duration = Duration::from_secs(15);
 /// How many jobs are read at the same time. On a slow machine there may be hundreds.

@@ -281,7 +281,7 @@ impl Listing {
         notes.dedup();
         self.lines
             .extend(notes.iter().map(|note| format!("note     {note}")));
-        let scenarios = plans.iter().map(|plan| json!({ "name": plan.scenario.name, "skipped": plan.skipped, "effects": plan.effects, "notes": plan.notes() }));
+        let scenarios = plans.iter().map(|plan| json!({ "name": plan.scenario.name, "skipped": plan.why_skipped(), "effects": plan.effects, "notes": plan.notes() }));
         self.json["scenarios"] = scenarios.collect();
     }
 
@@ -313,11 +313,7 @@ fn skips(plans: &[PlannedRun]) -> Vec<String> {
     let mut by_reason = std::collections::BTreeMap::<String, Vec<&PlannedRun>>::new();
     for plan in plans {
         if let Some(why) = &plan.skipped {
-            let name = &plan.scenario.name;
-            let why = why
-                .replace(&format!("scenario `{name}`"), "it")
-                .replace(&format!("rehearse run {name}"), "rehearse run NAME");
-            by_reason.entry(why).or_default().push(plan);
+            by_reason.entry(why.general_text()).or_default().push(plan);
         }
     }
     let lines = by_reason.into_iter().map(|(why, plans)| match plans[..] {
@@ -334,7 +330,7 @@ fn skips(plans: &[PlannedRun]) -> Vec<String> {
 fn description(plan: &PlannedRun) -> String {
     let name = &plan.scenario.name;
     let faults = Vec::from_iter(plan.scenario.needs().iter().map(|need| need.word()));
-    match &plan.skipped {
+    match plan.why_skipped() {
         Some(why) => format!("skip `{name}`: {why}"),
         None if faults.is_empty() => format!("run `{name}` (only through Nomad's API)"),
         None => format!("run `{name}` ({})", faults.join(", ")),

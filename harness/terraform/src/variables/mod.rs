@@ -141,7 +141,11 @@ impl RootVariables {
 
 /// Determines the values of a root module's variables and converts them to their types. Conditions may
 /// need locals and data sources, so [`check_conditions`] checks them later.
-pub fn gather(definition: &ModuleDefinition, dir: &Path, inputs: &VariableInputs) -> RootVariables {
+pub(crate) fn gather(
+    definition: &ModuleDefinition,
+    dir: &Path,
+    inputs: &VariableInputs,
+) -> RootVariables {
     let mut given = RootVariables::default();
     let mut raw: BTreeMap<String, RawValue> = BTreeMap::new();
     for (name, text) in &inputs.environment {
@@ -357,7 +361,10 @@ fn shorten_type(kind: &str) -> String {
 }
 
 /// Checks the conditions (`validation` blocks) of all variables of a module.
-pub fn check_conditions(definition: &ModuleDefinition, scope: &Scope<'_>) -> Vec<VariableError> {
+pub(crate) fn check_conditions(
+    definition: &ModuleDefinition,
+    scope: &Scope<'_>,
+) -> Vec<VariableError> {
     let mut errors = Vec::new();
     for (name, declared) in &definition.variables {
         for (validation, origin) in declared.blocks("validation") {

@@ -234,12 +234,8 @@ async fn an_upgrade_of_nomad_itself_names_each_problem_and_no_secret() {
         "too new for Nomad 1.7.7",
     )
     .await;
-    let file = sandbox
-        .folder
-        .path()
-        .join("server.hcl")
-        .display()
-        .to_string();
+    let file = sandbox.folder.path().join("server.hcl");
+    let file = file.display().to_string();
     std::fs::write(&file, format!("data_dir = \"/data\"\nserver {{\nenabled = true\n}}\nkeyring \"kms\" {{}}\nconsul {{\ntoken = \"{SECRET}\"\n}}\n")).unwrap();
     let report = super::run(
         &sandbox,

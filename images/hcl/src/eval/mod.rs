@@ -391,7 +391,7 @@ fn read_number(
 /// # Errors
 ///
 /// Those of [`eval`].
-pub fn eval_code(code: &Code, scope: &Scope<'_>) -> Evaluated {
+pub(crate) fn eval_code(code: &Code, scope: &Scope<'_>) -> Evaluated {
     eval(&code.expr, &code.origin, scope)
 }
 

@@ -3,7 +3,7 @@
 pub mod operand;
 mod pattern;
 
-pub use self::pattern::pattern_error;
+pub(crate) use self::pattern::pattern_error;
 use crate::types::{Constraint, Node};
 use crate::wildcard::Wildcards;
 

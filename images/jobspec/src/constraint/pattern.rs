@@ -8,7 +8,7 @@ use regex::Regex;
 const REPEAT_MAX: u32 = 1000;
 
 /// Returns why the pattern of a `regexp` constraint is invalid, in one line as in Go; `None` if it is valid.
-pub fn pattern_error(pattern: &str) -> Option<String> {
+pub(crate) fn pattern_error(pattern: &str) -> Option<String> {
     let error = compile(pattern).err()?;
     // The last line contains the reason. The lines before it show the position.
     let why = error.lines().last().unwrap_or_default();

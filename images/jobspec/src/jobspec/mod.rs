@@ -49,9 +49,7 @@ pub use unsaid::OmittedFields;
 pub use unset::placeholder_values;
 pub use unsimulated::UnsimulatedPart;
 pub use validate::{DISK_MB, located_refusals};
-pub use validate::{
-    JobFileBlock, Refusal, escapes, ports, refusals, releases, stored_weight, validate,
-};
+pub use validate::{JobFileBlock, Refusal, escapes, ports, releases, stored_weight, validate};
 pub use variables::{Values, ValuesFile};
 
 /// An error in a job file.

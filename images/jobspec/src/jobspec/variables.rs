@@ -142,7 +142,7 @@ impl Values {
     }
 
     /// Returns whether a value is set for a variable.
-    pub fn has_value(&self, name: &str) -> bool {
+    pub(crate) fn has_value(&self, name: &str) -> bool {
         self.arguments.contains_key(name)
             || self.environment.contains_key(name)
             || self.files.iter().any(|file| file.values.contains_key(name))

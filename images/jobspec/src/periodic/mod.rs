@@ -10,7 +10,7 @@ use self::local_time::LocalTime;
 use crate::types::{Job, Periodic, SECOND};
 
 /// Returns what is wrong with a schedule, with Nomad's messages.
-pub fn problems(periodic: &Periodic) -> Vec<String> {
+pub(crate) fn problems(periodic: &Periodic) -> Vec<String> {
     let mut found = Vec::new();
     if periodic.spec_type != "cron" {
         let kind = &periodic.spec_type;

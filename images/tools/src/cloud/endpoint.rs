@@ -68,7 +68,8 @@ impl Endpoint {
     }
 
     /// Returns the address on which it listens.
-    pub fn address(&self) -> SocketAddr {
+    #[cfg(test)]
+    pub(crate) fn address(&self) -> SocketAddr {
         self.address
     }
 

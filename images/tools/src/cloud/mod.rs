@@ -140,7 +140,7 @@ pub(crate) enum CloudError {
 }
 
 /// Runs the command. `args` are the arguments after `cloud`.
-pub fn run(args: &[String]) -> ExitCode {
+pub(crate) fn run(args: &[String]) -> ExitCode {
     let words: Vec<&str> = args.iter().map(String::as_str).collect();
     let outcome = match words.as_slice() {
         ["serve", folder] => serve::serve(Path::new(folder)),

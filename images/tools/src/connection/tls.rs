@@ -126,7 +126,7 @@ impl Tls {
         Ok(())
     }
 
-    pub fn settings(&self) -> &TlsSettings {
+    pub(crate) fn settings(&self) -> &TlsSettings {
         &self.settings
     }
 
@@ -141,12 +141,12 @@ impl Tls {
     }
 
     /// Returns the configuration for outgoing RPC.
-    pub fn client(&self) -> Arc<ClientConfig> {
+    pub(crate) fn client(&self) -> Arc<ClientConfig> {
         Arc::clone(&self.material().client)
     }
 
     /// Returns the name that must be in servers' certificates.
-    pub fn server_name(&self) -> String {
+    pub(crate) fn server_name(&self) -> String {
         format!("server.{}.nomad", self.settings.region)
     }
 

@@ -58,7 +58,7 @@ impl Engine {
     }
 
     /// Sends a request, and returns the head of the response. The body can then be read as a stream.
-    pub async fn send(
+    pub(crate) async fn send(
         &self,
         mut request: Request<Body>,
     ) -> Result<Response<Incoming>, EngineError> {
@@ -111,7 +111,7 @@ impl Engine {
     }
 
     /// Starts a command that was created in a container, and returns its input and output.
-    pub async fn attach(&self, exec: &str) -> Result<TokioIo<Upgraded>, EngineError> {
+    pub(crate) async fn attach(&self, exec: &str) -> Result<TokioIo<Upgraded>, EngineError> {
         let body = serde_json::json!({ "Detach": false, "Tty": false });
         let mut request = request(Method::POST, &format!("/exec/{exec}/start"), Some(&body));
         let headers = request.headers_mut();

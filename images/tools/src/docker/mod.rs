@@ -35,11 +35,11 @@ pub const CLOSED: &str = "rehearse.closed";
 /// Label of a container that runs `net egress`, and so logs what its network blocks.
 pub const WATCHES_EGRESS: &str = "rehearse.egress";
 /// Label of all objects of a cluster: the run that created them.
-pub const RUN: &str = "rehearse.run";
+pub(crate) const RUN: &str = "rehearse.run";
 /// Label with the purpose of an object in its cluster.
-pub const ROLE: &str = "rehearse.role";
+pub(crate) const ROLE: &str = "rehearse.role";
 /// The value of [`ROLE`] for containers and volumes of tasks.
-pub const TASK: &str = "task";
+pub(crate) const TASK: &str = "task";
 /// Label of a task's container that is itself connected to the cluster's network, not through its
 /// client.
 pub const NETWORK: &str = "rehearse.network";
@@ -71,7 +71,7 @@ const USAGE: &str = "usage: docker proxy -run RUN -network NAME -image IMAGE [-n
 pub const DNS: &str = "rehearse.dns";
 
 /// Runs this part of the program. `args` are the arguments after `docker`.
-pub fn run(args: &[String]) -> ExitCode {
+pub(crate) fn run(args: &[String]) -> ExitCode {
     let outcome = match args.split_first() {
         Some((word, rest)) if word == "proxy" => proxy::run(rest),
         Some((word, [])) if word == "inside" => inside::run(inside::serve()),

@@ -100,7 +100,7 @@ pub struct Grants {
 impl Grants {
     /// Tries everything. If it is allowed, a netem queue without effect stays on the loopback
     /// interface.
-    pub fn perform() -> Self {
+    pub(crate) fn perform() -> Self {
         Self {
             architecture: std::env::consts::ARCH.to_owned(),
             kernel: text("/proc/sys/kernel/osrelease").unwrap_or_default(),
@@ -119,7 +119,7 @@ impl Grants {
 }
 
 /// Prints the result as a line of JSON.
-pub fn main() -> ExitCode {
+pub(crate) fn main() -> ExitCode {
     use std::io::Write as _;
     let line = serde_json::to_string(&Grants::perform()).expect("plain data becomes JSON");
     match writeln!(std::io::stdout(), "{line}") {

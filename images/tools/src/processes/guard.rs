@@ -10,7 +10,7 @@ use std::process::ExitCode;
 use super::{AgentProcess, CLUSTER, ENDED, KEPT, remove_groups, remove_short_alloc_dirs};
 
 /// Runs this part of the program.
-pub fn guard(args: &[String]) -> ExitCode {
+pub(crate) fn guard(args: &[String]) -> ExitCode {
     let [run] = args else {
         return crate::usage("wrong arguments", "expected `guard RUN`\n");
     };

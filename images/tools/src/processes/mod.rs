@@ -34,15 +34,16 @@ use nix::unistd::Pid;
 pub use alloc_dirs::{ensure_short_alloc_dir, remove_short_alloc_dirs, short_alloc_dir};
 pub use groups::make_group;
 pub use groups::{GROUPS, group_folders, groups, remove_groups};
-pub use guard::guard;
-pub use namespaces::{HOLDER, namespaces};
+pub(crate) use guard::guard;
+pub use namespaces::HOLDER;
+pub(crate) use namespaces::namespaces;
 pub(crate) use supervise::SUPERVISOR;
-pub use supervise::{end_with_supervisor, supervise};
+pub(crate) use supervise::{end_with_supervisor, supervise};
 
 use crate::proc::{ProcessHandle, ProcessStat};
 
 /// The file that shows that a run's agents are being ended.
-pub const ENDED: &str = "ended";
+pub(crate) const ENDED: &str = "ended";
 /// The file that shows that a run outlives the process that created it.
 pub const KEPT: &str = "kept";
 /// The file with the path of the cluster's folder.

@@ -47,7 +47,7 @@ PATH...`, `namespaces in FOLDER net|data ...` or `namespaces in|own FOLDER -- CO
 ";
 
 /// Runs this part of the program.
-pub fn namespaces(args: &[String]) -> ExitCode {
+pub(crate) fn namespaces(args: &[String]) -> ExitCode {
     let words: Vec<&str> = args.iter().map(String::as_str).collect();
     let done = match words.as_slice() {
         ["try"] => make().and_then(|()| mount_disk("1048576", Path::new("."))),

@@ -20,7 +20,7 @@ use crate::proc::ProcessStat;
 pub(crate) const SUPERVISOR: &str = "REHEARSE_SUPERVISOR";
 
 /// Runs this part of the program. It prints `started` after the command was started, or the error.
-pub fn supervise(args: &[String]) -> ExitCode {
+pub(crate) fn supervise(args: &[String]) -> ExitCode {
     let (address, args) = match args {
         [flag, address, args @ ..] if flag == "-address" => (Some(address.as_str()), args),
         _ => (None, args),
@@ -146,7 +146,7 @@ fn adopt_orphans() -> io::Result<()> {
 
 /// Ends this process together with its supervisor, if it has one. This also applies to a program that
 /// replaces it.
-pub fn end_with_supervisor() {
+pub(crate) fn end_with_supervisor() {
     let supervisor = std::env::var(SUPERVISOR).ok();
     let supervisor = supervisor
         .and_then(|pid| pid.parse().ok())

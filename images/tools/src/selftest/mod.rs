@@ -45,7 +45,7 @@ const CHECKS: &[Check] = &[
 const THOROUGH: &[Check] = &[("forks_among_threads", processes::forks_among_threads)];
 
 /// Runs the self-test, or the part for which a check has started this program again.
-pub fn main(args: &[String]) -> ExitCode {
+pub(crate) fn main(args: &[String]) -> ExitCode {
     let args: Vec<&str> = args.iter().map(String::as_str).collect();
     let mut out = std::io::stdout();
     let done = match args.as_slice() {

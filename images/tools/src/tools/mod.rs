@@ -32,27 +32,27 @@ pub fn arguments_of(mut args: impl Iterator<Item = String>) -> Vec<String> {
 }
 
 /// Runs `net`: isolates this network namespace from addresses, heals it, and prints its state.
-pub fn net(args: &[String]) -> ExitCode {
+pub(crate) fn net(args: &[String]) -> ExitCode {
     report(net::run(args))
 }
 
 /// Runs `after`: waits for addresses, and then runs another command.
-pub fn after(args: &[String]) -> ExitCode {
+pub(crate) fn after(args: &[String]) -> ExitCode {
     report(after::run(args).map(|never| match never {}))
 }
 
 /// Runs `client-state`: prints the stored state of a client of real Nomad, and the starts of all processes.
-pub fn client_state(args: &[String]) -> ExitCode {
+pub(crate) fn client_state(args: &[String]) -> ExitCode {
     report(client_state::run(args))
 }
 
 /// Runs `data`: changes an agent's data as a fault does.
-pub fn data(args: &[String]) -> ExitCode {
+pub(crate) fn data(args: &[String]) -> ExitCode {
     report(data::run(args))
 }
 
 /// Runs `df -kP PATH...`, from which Nomad reads the size of a client's disk.
-pub fn df(args: &[String]) -> ExitCode {
+pub(crate) fn df(args: &[String]) -> ExitCode {
     report(df::run(args))
 }
 

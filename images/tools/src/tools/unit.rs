@@ -28,7 +28,7 @@ enum Then {
     Start,
 }
 
-pub fn run(args: &[String]) -> ExitCode {
+pub(crate) fn run(args: &[String]) -> ExitCode {
     let [folder, _, program, args @ ..] = args else {
         return crate::usage("wrong arguments", "expected `unit FOLDER -- COMMAND`\n");
     };

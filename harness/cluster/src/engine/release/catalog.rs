@@ -85,7 +85,7 @@ pub enum Unavailable {
 
 impl Unavailable {
     /// Returns a command that works.
-    pub fn hint(&self) -> String {
+    pub(crate) fn hint(&self) -> String {
         match self {
             Self::NoBuild { arch, .. } => format!(
                 "rehearse up --nomad-binary {arch}=PATH    # a self-compiled Nomad; or --engine simulator"
@@ -106,7 +106,7 @@ pub fn newest() -> Version {
 }
 
 /// Returns the last patch of each minor version of the Community Edition, oldest first.
-pub fn last_patches() -> Vec<Version> {
+pub(crate) fn last_patches() -> Vec<Version> {
     LAST_PATCHES
         .iter()
         .map(|&(major, minor, patch)| Version::new(major, minor, patch))

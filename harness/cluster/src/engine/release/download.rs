@@ -466,7 +466,7 @@ fn check_status(url: &str, response: &Response) -> Result<(), DownloadError> {
 }
 
 /// Returns an address without the user and password, so that it can be printed.
-pub fn shown(url: &str) -> String {
+pub(crate) fn shown(url: &str) -> String {
     match url.split_once("://") {
         Some((scheme, rest)) => {
             let host_ends = rest.find('/').unwrap_or(rest.len());

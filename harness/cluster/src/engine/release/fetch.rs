@@ -33,7 +33,7 @@ const NOMAD: &str = "nomad";
 impl ReleaseSource {
     /// Reads the settings from the environment: `REHEARSE_RELEASES` (base address, for mirrors),
     /// `REHEARSE_RELEASE_KEY` (a file), `REHEARSE_RELEASE_KEY_ADDRESS`, `XDG_CACHE_HOME`.
-    pub fn from_env() -> Self {
+    pub(crate) fn from_env() -> Self {
         let cache = path_variable("XDG_CACHE_HOME")
             .filter(|cache| cache.is_absolute())
             .or_else(|| std::env::home_dir().map(|home| home.join(".cache")));
@@ -51,12 +51,12 @@ impl ReleaseSource {
     }
 
     /// Returns the program of a release if it is in the cache. Does not use the network.
-    pub fn cached(&self, version: &Version, arch: Arch) -> Option<PathBuf> {
+    pub(crate) fn cached(&self, version: &Version, arch: Arch) -> Option<PathBuf> {
         self.cached_product(NOMAD, version, arch)
     }
 
     /// Returns the cached versions for an architecture, oldest first.
-    pub fn cached_versions(&self, arch: Arch) -> Vec<Version> {
+    pub(crate) fn cached_versions(&self, arch: Arch) -> Vec<Version> {
         let folder = self.releases_of(NOMAD).ok();
         let entries = folder.and_then(|folder| fs::read_dir(folder).ok());
         let mut versions: Vec<Version> = entries
@@ -83,7 +83,7 @@ impl ReleaseSource {
     ///
     /// # Errors
     /// [`ReleaseError::Download`] if there is no answer, or the server refuses or reports an internal error.
-    pub async fn reachable(&self) -> Result<(), ReleaseError> {
+    pub(crate) async fn reachable(&self) -> Result<(), ReleaseError> {
         let fetcher = ReleaseClient::new(self.connect_timeout, self.connect_timeout)?;
         let mut url = format!("{}/nomad/", self.base());
         let mut status = fetcher.reachable(&url).await?;
@@ -108,7 +108,7 @@ impl ReleaseSource {
     ///
     /// # Errors
     /// [`ReleaseError`], which has a [hint](ReleaseError::hint).
-    pub async fn fetch(
+    pub(crate) async fn fetch(
         &self,
         version: &Version,
         arch: Arch,

@@ -30,24 +30,25 @@ use rehearse_nomad::spec::Arch;
 use semver::Version;
 
 use crate::engine::DEFAULT_VERSION;
-pub use catalog::{Unavailable, available, is_known, last_patches, nearest, newest};
+pub(crate) use catalog::last_patches;
+pub use catalog::{Unavailable, available, is_known, nearest, newest};
 pub use download::DownloadError;
 pub(crate) use download::ReleaseClient;
-pub use download::shown as printable;
+pub(crate) use download::shown as printable;
 #[cfg(not(feature = "openpgp"))]
 use no_signature as signature;
 pub use signature::SignatureError;
 pub use unpack::UnpackError;
 
 /// Where HashiCorp publishes releases.
-pub const RELEASES: &str = "https://releases.hashicorp.com";
+pub(crate) const RELEASES: &str = "https://releases.hashicorp.com";
 
 /// Where HashiCorp publishes its release key.
-pub const KEY_ADDRESS: &str = "https://www.hashicorp.com/.well-known/pgp-key.txt";
+pub(crate) const KEY_ADDRESS: &str = "https://www.hashicorp.com/.well-known/pgp-key.txt";
 
 /// Fingerprint of the key that signs all of HashiCorp's releases (HCSEC-2021-12; issued again
 /// under the same fingerprint in 2026, HCSEC-2026-03).
-pub const FINGERPRINT: &str = "C874011F0AB405110D02105534365D9472D7468F";
+pub(crate) const FINGERPRINT: &str = "C874011F0AB405110D02105534365D9472D7468F";
 
 /// Where releases come from, and where they are cached.
 #[derive(Clone, Debug)]
@@ -208,7 +209,7 @@ impl ReleaseError {
     }
 
     /// Returns the command that fixes it, if there is one.
-    pub fn hint(&self) -> Option<String> {
+    pub(crate) fn hint(&self) -> Option<String> {
         const ANOTHER_KEY: &str = "curl -o key.asc https://www.hashicorp.com/.well-known/pgp-key.txt    # then --release-key key.asc";
         const ANOTHER_MIRROR: &str = "rehearse up --releases URL    # another mirror";
         let hint = match self {

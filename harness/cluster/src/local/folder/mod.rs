@@ -316,7 +316,7 @@ impl ClusterFolder {
     ///
     /// # Errors
     /// If the disk refuses it.
-    pub fn write(&self, record: &ClusterRecord) -> Result<(), ClusterFolderError> {
+    pub(crate) fn write(&self, record: &ClusterRecord) -> Result<(), ClusterFolderError> {
         private_folder(&self.path)?;
         let text = serde_json::to_string_pretty(record).expect("a record is plain data");
         self.write_settings(record)?;
@@ -357,7 +357,7 @@ impl ClusterFolder {
     ///
     /// # Errors
     /// If the disk refuses it.
-    pub fn remove(&self) -> Result<(), ClusterFolderError> {
+    pub(crate) fn remove(&self) -> Result<(), ClusterFolderError> {
         process::remove_folder(&self.path).map_err(disk("remove", &self.path))
     }
 

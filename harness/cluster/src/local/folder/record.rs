@@ -47,7 +47,7 @@ pub struct AgentRecord {
 
 impl AgentRecord {
     /// Returns the public information about it, with the address of its API on the engine's machine.
-    pub fn info(&self) -> AgentInfo {
+    pub(crate) fn info(&self) -> AgentInfo {
         let (address, port) = match self.api_port {
             0 => (self.plan.address, HTTP_PORT),
             port => (Ipv4Addr::LOCALHOST, port),
@@ -144,7 +144,7 @@ fn no_containers_by_default() -> Option<NoContainers> {
 
 impl ClusterRecord {
     /// Returns the current version of the format.
-    pub fn schema() -> u32 {
+    pub(crate) fn schema() -> u32 {
         SCHEMA
     }
 
@@ -162,7 +162,7 @@ impl ClusterRecord {
     }
 
     /// Returns the agents of a region; `None` means the first region.
-    pub fn agents_of(&self, region: Option<&str>) -> impl Iterator<Item = &AgentRecord> {
+    pub(crate) fn agents_of(&self, region: Option<&str>) -> impl Iterator<Item = &AgentRecord> {
         let agents = self.agents.iter();
         agents.filter(move |agent| agent.plan.region.as_deref() == region)
     }

@@ -36,7 +36,7 @@ impl ClusterFolder {
     ///
     /// # Errors
     /// If the disk refuses it.
-    pub fn write_secrets(
+    pub(crate) fn write_secrets(
         &self,
         region: &str,
         authority: &CertificateAuthority,
@@ -66,7 +66,7 @@ impl ClusterFolder {
     ///
     /// # Errors
     /// If the disk refuses it.
-    pub fn write_license(&self, text: &str) -> Result<(), ClusterFolderError> {
+    pub(crate) fn write_license(&self, text: &str) -> Result<(), ClusterFolderError> {
         private_file(&self.path.join(LICENSE_FILE), text)
     }
 
@@ -74,7 +74,7 @@ impl ClusterFolder {
     ///
     /// # Errors
     /// If the disk refuses it.
-    pub fn read_license(&self) -> Result<Option<String>, ClusterFolderError> {
+    pub(crate) fn read_license(&self) -> Result<Option<String>, ClusterFolderError> {
         let path = self.path.join(LICENSE_FILE);
         path.exists().then(|| self.read_text(&path)).transpose()
     }
@@ -83,7 +83,7 @@ impl ClusterFolder {
     ///
     /// # Errors
     /// If the disk refuses it.
-    pub fn write_gossip_key(&self, key: &str) -> Result<(), ClusterFolderError> {
+    pub(crate) fn write_gossip_key(&self, key: &str) -> Result<(), ClusterFolderError> {
         private_file(&self.path.join("gossip.key"), key)
     }
 
@@ -91,7 +91,7 @@ impl ClusterFolder {
     ///
     /// # Errors
     /// If there is none.
-    pub fn read_gossip_key(&self) -> Result<String, ClusterFolderError> {
+    pub(crate) fn read_gossip_key(&self) -> Result<String, ClusterFolderError> {
         self.read_text(&self.path.join("gossip.key"))
     }
 
@@ -99,7 +99,7 @@ impl ClusterFolder {
     ///
     /// # Errors
     /// If a file is missing.
-    pub fn read_authority(&self) -> Result<CertificateAndKey, ClusterFolderError> {
+    pub(crate) fn read_authority(&self) -> Result<CertificateAndKey, ClusterFolderError> {
         let tls = self.tls_folder();
         Ok(CertificateAndKey {
             certificate: self.read_text(&tls.join(tls::CA_FILE))?,
@@ -111,7 +111,7 @@ impl ClusterFolder {
     ///
     /// # Errors
     /// If the disk refuses it.
-    pub fn write_token(&self, token: &Token) -> Result<(), ClusterFolderError> {
+    pub(crate) fn write_token(&self, token: &Token) -> Result<(), ClusterFolderError> {
         private_file(&self.token_file(), token.secret())
     }
 
@@ -119,12 +119,12 @@ impl ClusterFolder {
     ///
     /// # Errors
     /// If there is none.
-    pub fn read_token(&self) -> Result<Token, ClusterFolderError> {
+    pub(crate) fn read_token(&self) -> Result<Token, ClusterFolderError> {
         self.read_text(&self.token_file()).map(Token::new)
     }
 
     /// Returns whether there is a management token.
-    pub fn has_token(&self) -> bool {
+    pub(crate) fn has_token(&self) -> bool {
         self.token_file().exists()
     }
 
@@ -148,7 +148,7 @@ impl ClusterFolder {
     }
 
     /// Returns the path of the file with the management token.
-    pub fn token_file(&self) -> PathBuf {
+    pub(crate) fn token_file(&self) -> PathBuf {
         self.path.join("management.token")
     }
 

@@ -162,7 +162,7 @@ impl LiveMachines {
     ///
     /// # Errors
     /// The error of AWS.
-    pub async fn look(&self) -> Result<BTreeMap<String, Ec2Instance>, AwsError> {
+    pub(crate) async fn look(&self) -> Result<BTreeMap<String, Ec2Instance>, AwsError> {
         instances(&self.attachment, &self.script_runner.aws).await
     }
 
@@ -351,7 +351,7 @@ impl LiveMachines {
 
     /// Records that an agent's node is about to be drained with Nomad's API (`draining`), or that this
     /// was undone.
-    pub async fn record_drain(
+    pub(crate) async fn record_drain(
         &self,
         agent: &AgentName,
         draining: bool,

@@ -137,7 +137,7 @@ impl LiveMachines {
     }
 
     /// Runs a script on an agent's machine. It is an error if the script fails.
-    pub async fn run(
+    pub(crate) async fn run(
         &self,
         agent: &AgentName,
         script: &str,
@@ -147,7 +147,7 @@ impl LiveMachines {
     }
 
     /// Runs a script on an agent's machine and returns its result, even if it fails.
-    pub async fn exec(
+    pub(crate) async fn exec(
         &self,
         agent: &AgentName,
         script: &str,

@@ -417,7 +417,7 @@ mod tests {
         };
         let configuration = read(scratch.path(), &inputs).unwrap();
         let mut cluster = AwsCluster::of(&configuration, scratch.path());
-        let left_out = cluster.take_out_others();
+        let left_out = cluster.take_out_others(|_| false);
         cluster.count_out();
         let mut agents = adopt(&configuration, &cluster, Path::new("terraform"))?;
         agents.adoption.reading = left_out;

@@ -231,13 +231,13 @@ impl PlannedMachine {
     }
 
     /// Returns the value of a tag; `None` if the machine does not have it, or if any part of it is unknown.
-    pub fn known_tag(&self, name: &str) -> Option<&String> {
+    pub(crate) fn known_tag(&self, name: &str) -> Option<&String> {
         let value = self.tags.get(name)?;
         (!self.unknown_tags.contains(name)).then_some(value)
     }
 
     /// Returns the tags whose values are known.
-    pub fn known_tags(&self) -> BTreeMap<String, String> {
+    pub(crate) fn known_tags(&self) -> BTreeMap<String, String> {
         let mut tags = self.tags.clone();
         tags.retain(|name, _| self.known_tag(name).is_some());
         tags
@@ -274,7 +274,7 @@ impl PlannedMachine {
 
     /// Returns each machine of a group separately, with a number in its name. Without a known name, a
     /// machine is named after its resource.
-    pub fn each(&self) -> Vec<Self> {
+    pub(crate) fn each(&self) -> Vec<Self> {
         let name = self.name.known_or(&name_from_address(&self.address));
         let with_name = |name, count| Self {
             name: TerraformFact::new(name, &self.site),

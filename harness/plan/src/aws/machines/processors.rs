@@ -6,7 +6,7 @@ use rehearse_nomad::spec::Arch;
 ///
 /// In AWS's names, a `g` directly after the generation's digits means Graviton (`t4g`, `m7gd`,
 /// `im4gn`). `a1` was the first one and is older than this rule.
-pub fn arch_of(instance_type: &str) -> Option<Arch> {
+pub(crate) fn arch_of(instance_type: &str) -> Option<Arch> {
     let (family, size) = instance_type.split_once('.')?;
     let letters = family.find(|c: char| c.is_ascii_digit())?;
     if letters == 0 || size.is_empty() || !family.starts_with(|c: char| c.is_ascii_lowercase()) {

@@ -867,7 +867,7 @@ fn a_resource_is_left_out_in_all_instances_of_its_module() {
     let mut cluster = AwsCluster::of(&configuration, dir.path());
     let message =
         "2 instances of `module.m.aws_instance.bastion` do not run Nomad, so they are left out";
-    assert_eq!(cluster.take_out_others(), [message]);
+    assert_eq!(cluster.take_out_others(|_| false), [message]);
     for (wanted, left) in [("module.m.aws_instance.bastion", 2), ("module.m", 0)] {
         let mut cluster = AwsCluster::of(&configuration, dir.path());
         cluster.take_out(wanted).unwrap();

@@ -86,7 +86,7 @@ impl SecurityGroupRule {
     }
 
     /// Returns whether it allows a port.
-    pub fn covers(&self, protocol: &str, port: i64) -> bool {
+    pub(crate) fn covers(&self, protocol: &str, port: i64) -> bool {
         self.matches_protocol(protocol)
             && self
                 .ports()
@@ -94,7 +94,7 @@ impl SecurityGroupRule {
     }
 
     /// Returns the first and last port; `None` for all.
-    pub fn ports(&self) -> Option<(i64, i64)> {
+    pub(crate) fn ports(&self) -> Option<(i64, i64)> {
         // For protocol -1 and the ports 0-0, AWS allows all ports.
         if self.protocol == "-1" {
             None
@@ -104,13 +104,13 @@ impl SecurityGroupRule {
     }
 
     /// Returns whether the other side is the whole internet.
-    pub fn is_world(&self) -> bool {
+    pub(crate) fn is_world(&self) -> bool {
         matches!(&self.peer, RulePeer::Cidr(cidr) if cidr.ends_with("/0"))
     }
 
     /// Returns whether the other side is a network that overlaps a machine's subnets, if they are
     /// known.
-    pub fn is_network_of(&self, machine: &PlannedMachine) -> bool {
+    pub(crate) fn is_network_of(&self, machine: &PlannedMachine) -> bool {
         let known = !machine.networks.is_empty();
         matches!(&self.peer, RulePeer::Cidr(cidr) if known && may_contain_machine(cidr, machine))
     }
@@ -143,7 +143,7 @@ impl AwsCluster {
 
     /// Returns whether a rule allows one machine to reach a port of another one. Every rule for a
     /// network counts, because AWS chooses the addresses.
-    pub fn opens(
+    pub(crate) fn opens(
         &self,
         from: &PlannedMachine,
         to: &PlannedMachine,
@@ -156,7 +156,7 @@ impl AwsCluster {
 
     /// Returns whether a rule allows one machine to send to a port of another one. A rule for a network
     /// counts if the network may contain the other machine.
-    pub fn lets_out(
+    pub(crate) fn lets_out(
         &self,
         from: &PlannedMachine,
         to: &PlannedMachine,
@@ -212,7 +212,11 @@ impl AwsCluster {
 
     /// Returns the ports of `to` that `from` cannot reach, because a rule is missing at either side.
     /// Returns `None` if not all rules are known.
-    pub fn closed_ports(&self, from: &PlannedMachine, to: &PlannedMachine) -> Option<Vec<Ports>> {
+    pub(crate) fn closed_ports(
+        &self,
+        from: &PlannedMachine,
+        to: &PlannedMachine,
+    ) -> Option<Vec<Ports>> {
         if !self.knows_rules_of(from) || !self.knows_rules_of(to) {
             return None;
         }
@@ -241,7 +245,7 @@ impl AwsCluster {
 
     /// Returns which ports of the agents are closed between which roles, e.g. `servers to clients:
     /// 4646/tcp, 4647/tcp`. Pairs with unknown rules are omitted.
-    pub fn closed(&self) -> Vec<String> {
+    pub(crate) fn closed(&self) -> Vec<String> {
         let ports = [
             (Transport::Tcp, HTTP_PORT),
             (Transport::Tcp, RPC_PORT),

@@ -116,7 +116,7 @@ pub(crate) fn reads_all_parameters<'c>(
 
 /// Returns the role of a machine's instance profile if it certainly may not call
 /// `ec2:DescribeInstances`: all of its policies are known, and none of them allows it.
-pub fn may_not_describe(
+pub(crate) fn may_not_describe(
     configuration: &TerraformConfiguration,
     machine: &PlannedMachine,
 ) -> Option<String> {
@@ -184,7 +184,7 @@ fn source_of<'c>(
 
 /// Returns the place of the trust policy of a machine's role, if that names services, but not EC2. The machine then
 /// gets no keys.
-pub fn distrusts_ec2(
+pub(crate) fn distrusts_ec2(
     configuration: &TerraformConfiguration,
     machine: &PlannedMachine,
 ) -> Option<Site> {

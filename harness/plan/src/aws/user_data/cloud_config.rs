@@ -168,7 +168,7 @@ const BUILT_IN_USERS: &[&str] = &[
 /// # Errors
 ///
 /// With the reason and the line, if it is not YAML or not a map.
-pub fn read(text: &str) -> Result<CloudConfig, String> {
+pub(crate) fn read(text: &str) -> Result<CloudConfig, String> {
     let mut config = CloudConfig::default();
     let document = yaml::read(text).map_err(|error| error.to_string())?;
     let Some(document) = document.filter(|first| first.value != Value::Null) else {
@@ -370,7 +370,7 @@ impl CloudConfig {
     }
 
     /// Returns the files in the form that the parser of agent configurations needs.
-    pub fn written(&self) -> Vec<WrittenFile> {
+    pub(crate) fn written(&self) -> Vec<WrittenFile> {
         self.files
             .iter()
             .map(|file| WrittenFile {
@@ -383,26 +383,6 @@ impl CloudConfig {
                 edited: None,
             })
             .collect()
-    }
-
-    /// Returns a script that does the same as cloud-init, in the same order: early commands, files,
-    /// packages, deferred files, commands. As in cloud-init, the script continues after a failed
-    /// command, and the last command determines its exit code.
-    pub fn script(&self) -> String {
-        let mut lines = vec!["#!/bin/sh".to_owned()];
-        lines.extend_from_slice(&self.early);
-        for file in self.files.iter().filter(|file| !file.deferred) {
-            lines.extend(file.lines());
-        }
-        if !self.packages.is_empty() {
-            lines.push(install_command(&self.packages));
-        }
-        for file in self.files.iter().filter(|file| file.deferred) {
-            lines.extend(file.lines());
-        }
-        lines.extend_from_slice(&self.commands);
-        lines.extend(self.refused.iter().map(RefusedList::command));
-        lines.join("\n") + "\n"
     }
 
     /// Returns warnings for files whose owner may not exist yet when they are written.
@@ -474,9 +454,15 @@ mod tests {
         assert_eq!(config.unread, ["users"]);
     }
 
+    /// Returns all that cloud-init runs, in its order.
+    fn script_of(user_data: &str) -> String {
+        let steps = crate::aws::user_data::steps::steps(user_data);
+        steps.into_iter().map(|step| step.text).collect()
+    }
+
     #[test]
     fn the_script_has_the_order_of_cloud_init() {
-        let script = read(TEXT).unwrap().script();
+        let script = script_of(TEXT);
         let order = [
             "/etc/nomad.d/server.hcl",
             "chmod 0640",
@@ -494,19 +480,20 @@ mod tests {
 
     #[test]
     fn deferred_files_are_written_after_packages() {
-        let config_with = |more: &str| {
-            let text = format!(
+        let text_with = |more: &str| {
+            format!(
                 "#cloud-config\npackages: [nomad]\nbootcmd:\n  - useradd consul\nwrite_files:\n  - path: /etc/a\n    content: x\n{more}"
-            );
-            read(&text).unwrap()
+            )
         };
-        let late = config_with("    owner: nomad:nomad\n    defer: true\n");
-        let script = late.script();
+        let config_with = |more: &str| read(&text_with(more)).unwrap();
+        let deferred = "    owner: nomad:nomad\n    defer: true\n";
+        let late = config_with(deferred);
+        let script = script_of(&text_with(deferred));
         assert!(script.find("chown") > script.find("install -y"), "{script}");
         assert_eq!(late.owners_too_early(), [""; 0]);
         // Fault: the user does not exist yet.
         let early = config_with("    owner: nomad:nomad\n");
-        let script = early.script();
+        let script = script_of(&text_with("    owner: nomad:nomad\n"));
         assert!(script.find("chown") < script.find("install -y"), "{script}");
         let warnings = early.owners_too_early();
         assert_eq!(warnings.len(), 1);
@@ -542,16 +529,17 @@ mod tests {
             ),
             (" ls", "`runcmd`: expected a list of commands"),
         ] {
-            let config = read(&format!("#cloud-config\nruncmd:{list}\n")).unwrap();
+            let text = format!("#cloud-config\nruncmd:{list}\n");
+            let config = read(&text).unwrap();
             assert_eq!(joined(&config.refused, "; "), reason);
             assert_eq!(config.commands, [""; 0]);
-            let script = config.script();
+            let script = script_of(&text);
             assert!(script.ends_with(" >&2; exit 1\n"), "{script}");
         }
-        let config = read("#cloud-config\nruncmd:\n  - \"false\"\n  -\nbootcmd:\n").unwrap();
-        assert_eq!(config.refused, []);
+        let text = "#cloud-config\nruncmd:\n  - \"false\"\n  -\nbootcmd:\n";
+        assert_eq!(read(text).unwrap().refused, []);
         assert!(
-            config.script().ends_with("\nfalse\n"),
+            script_of(text).ends_with("\nfalse\n"),
             "its end is the script's"
         );
     }

@@ -3,7 +3,7 @@
 mod accounts;
 pub(super) mod agent_files;
 pub(super) mod branches;
-pub mod cloud_config;
+pub(crate) mod cloud_config;
 pub(super) mod downloads;
 pub(crate) mod jinja;
 pub(super) mod made_up;

@@ -58,7 +58,7 @@ pub(crate) enum Folder {
 }
 
 /// The beginning of user data that is a template, in which cloud-init inserts data about the machine.
-pub const JINJA: &str = "## template: jinja";
+pub(crate) const JINJA: &str = "## template: jinja";
 
 /// cloud-init searches this many bytes for `MIME-Version:`. Without it, user data is not a message.
 const HEAD_BYTES: usize = 4096;
@@ -292,7 +292,7 @@ fn parse_cloud_config(text: &str) -> UserDataPart {
 }
 
 /// Returns the parts of user data that cloud-init ignores.
-pub fn ignored(user_data: &str) -> Vec<String> {
+pub(crate) fn ignored(user_data: &str) -> Vec<String> {
     let parts = ignored_with_lines(user_data).into_iter();
     parts.map(|(what, _)| what).collect()
 }

@@ -148,7 +148,7 @@ fn parsed(text: &str) -> ParsedJobFile {
 
 fn diff(old: &ParsedJobFile, new: &ParsedJobFile) -> JobDiff {
     let line = |line: usize| format!("a.hcl:{line}");
-    let outline = JobSourceMap::read("a.hcl", &new.prepared.text, new.blocks(), &line);
+    let outline = JobSourceMap::read("a.hcl", &new.text, new.blocks(), &line);
     let [old, new] = [old, new].map(|file| JobSettings::of(file, file, &|text| text));
     JobDiff::between(Some(&old), &new).with_outline(outline)
 }

@@ -17,9 +17,8 @@ use super::{
     Assumption, Changes, JobDifference, JobSettingPath, ParsedJob, canonical_json, missing_parts,
 };
 
-/// A job's file that can be parsed.
-#[derive(Clone, Debug)]
-pub struct PreparedJobFile {
+/// A job's file, as far as it can be parsed.
+pub struct ParsedJobFile {
     /// Its text in HCL 2.
     pub text: String,
     /// Values of its variables.
@@ -28,17 +27,6 @@ pub struct PreparedJobFile {
     pub job: Option<Value>,
     /// Differences from the file.
     pub differences: Vec<JobDifference>,
-}
-
-/// Prepares a file. HCL 1 is converted to HCL 2, JSON is read as a job in the API's format, and variables
-/// without a value get one.
-pub fn prepare(text: &str, values: &Values) -> PreparedJobFile {
-    ParsedJobFile::read(text, |_| values.clone()).prepared
-}
-
-/// A job's file, as far as it can be parsed.
-pub struct ParsedJobFile {
-    pub prepared: PreparedJobFile,
     /// The names of its variables.
     pub declared: BTreeSet<String>,
     /// Their values, without any that were made up.
@@ -115,23 +103,21 @@ impl ParsedJobFile {
         self.changes = original.changes.clone();
     }
 
-    /// Parses a file as [`prepare`] describes. `values` gets the names of its variables.
+    /// Parses a file. HCL 1 is converted to HCL 2, JSON is read as a job in the API's format, and variables without a
+    /// value get one. `values` gets the names of its variables.
     pub fn read(text: &str, values: impl FnOnce(&BTreeSet<String>) -> Values) -> Self {
         let has_byte_order_mark = text != without_mark(text);
         let text = without_mark(text);
         let body = hcl_text::parse_job(text).map_err(JobspecError::from);
         let declared = body.as_ref().map(declared_variables).unwrap_or_default();
         let given = values(&declared);
-        let mut prepared = PreparedJobFile {
-            text: text.to_owned(),
-            values: given.clone(),
-            job: written_api_job(text),
-            differences: Vec::new(),
-        };
+        let mut values = given.clone();
+        let mut as_hcl2 = text.to_owned();
+        let mut job = written_api_job(text);
         let has_syntax_error = body.is_err();
         let (mut changes, mut is_hcl1) = (Changes::default(), false);
         let mut content = body.map(|body| Content::evaluate(text, body, &given));
-        if let Some(job) = &mut prepared.job {
+        if let Some(job) = &mut job {
             jobspec::add_missing_values(job);
         } else if !hcl_text::is_json(text)
             && !content.as_ref().is_ok_and(Content::is_hcl2)
@@ -139,7 +125,8 @@ impl ParsedJobFile {
             && let Ok(converted) = Content::parse(&newer, &given)
             && converted.is_hcl2()
         {
-            (prepared.text, content) = (newer, Ok(converted));
+            as_hcl2 = newer;
+            content = Ok(converted);
             is_hcl1 = true;
             changes.assume(
                 JobSettingPath::default(),
@@ -148,10 +135,12 @@ impl ParsedJobFile {
             );
         }
         let content =
-            content.map(|content| Arc::new(prepared.make_up_values(content, &mut changes)));
-        prepared.differences = changes.differences();
+            content.map(|content| Arc::new(make_up_values(content, &mut values, &mut changes)));
         Self {
-            prepared,
+            text: as_hcl2,
+            values,
+            job,
+            differences: changes.differences(),
             declared,
             given,
             has_syntax_error,
@@ -188,7 +177,7 @@ impl ParsedJobFile {
 
     /// Returns the job in the API's format, even if the file has errors.
     pub fn to_json(&self) -> Option<Value> {
-        let written = self.prepared.job.clone();
+        let written = self.job.clone();
         written.or_else(|| {
             let mut job = canonical_json(&self.job_despite_errors()?);
             missing_parts::add(&mut job, self.blocks()?);
@@ -228,9 +217,9 @@ impl ParsedJobFile {
     /// it: it has an error, a value that only Nomad can compute, or another format than HCL 2. Comments and layout
     /// are left out as far as it can be parsed. Otherwise returns the variables without a value, if there are any.
     pub(super) fn fingerprint(&self) -> Option<String> {
-        let PreparedJobFile {
+        let Self {
             text, values, job, ..
-        } = &self.prepared;
+        } = self;
         if let Some(job) = job {
             return Some(format!("{} {job}", self.has_byte_order_mark));
         }
@@ -263,13 +252,13 @@ impl ParsedJobFile {
         content.text.contains(RANDOM_FUNCTION).then(|| {
             let mut body = content.body.clone();
             FixedUuid.visit_body_mut(&mut body);
-            jobspec::read_blocks(&content.text, &body, &self.prepared.values)
+            jobspec::read_blocks(&content.text, &body, &self.values)
         })
     }
 
     /// Returns the job with all defaults, even if the file has errors.
     pub(super) fn job_despite_errors(&self) -> Option<types::Job> {
-        let mut job = match &self.prepared.job {
+        let mut job = match &self.job {
             Some(job) => serde_json::from_value(job.clone()).ok()?,
             None => self.content.as_ref().ok()?.job.clone()?,
         };
@@ -307,22 +296,20 @@ fn declared_variables(body: &Body) -> BTreeSet<String> {
     labels.map(|label| label.as_str().to_owned()).collect()
 }
 
-impl PreparedJobFile {
-    fn make_up_values(&mut self, content: Content, changes: &mut Changes) -> Content {
-        let made_up = jobspec::placeholder_values(&content.body, &self.values);
-        if made_up.is_empty() {
-            return content;
-        }
-        for (name, value) in made_up {
-            changes.assume(
-                JobSettingPath::of_variable(&name),
-                Assumption::JobVariable(name.clone(), value.clone()),
-                format!("variable `{name}` has no value: using `{value}`"),
-            );
-            self.values.arguments.insert(name, value);
-        }
-        Content::evaluate(&content.text, content.body, &self.values)
+fn make_up_values(content: Content, values: &mut Values, changes: &mut Changes) -> Content {
+    let made_up = jobspec::placeholder_values(&content.body, values);
+    if made_up.is_empty() {
+        return content;
     }
+    for (name, value) in made_up {
+        changes.assume(
+            JobSettingPath::of_variable(&name),
+            Assumption::JobVariable(name.clone(), value.clone()),
+            format!("variable `{name}` has no value: using `{value}`"),
+        );
+        values.arguments.insert(name, value);
+    }
+    Content::evaluate(&content.text, content.body, values)
 }
 
 /// Parses the format of `nomad job run -json`: a job, or an object that contains one.
@@ -349,6 +336,10 @@ pub fn written_api_job(text: &str) -> Option<Value> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn prepare(text: &str, values: &Values) -> ParsedJobFile {
+        ParsedJobFile::read(text, |_| values.clone())
+    }
 
     #[test]
     fn json_hcl_1_and_missing_values_are_accepted() {

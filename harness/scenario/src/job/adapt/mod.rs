@@ -60,7 +60,7 @@ pub use containers::{TaskImage, TaskImageLogin, has_containers};
 pub use coverage::UntestedChange;
 pub use diff::{JobDiff, JobSettings};
 pub use features::{ClusterFeatures, ProductionFacts};
-pub use job_file::{ParsedJobFile, PreparedJobFile, prepare, written_api_job};
+pub use job_file::{ParsedJobFile, written_api_job};
 pub use profile::JobProfile;
 pub use provided::{create_given_variables, provide_variables, remove_variables, write_policy};
 pub use queries::check_services;
@@ -247,11 +247,6 @@ impl ParsedJob {
         }
         adapted
     }
-}
-
-/// Returns the names of the variables that a job's file declares.
-pub fn variables(source: &str) -> BTreeSet<String> {
-    ParsedJobFile::read(source, |_| Values::default()).declared
 }
 
 /// Returns the job as it would be sent to Nomad, with all defaults.

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use rehearse_jobspec::jobspec::Values;
 use rehearse_jobspec::types::{Constraint, Job, Resources, TaskGroup};
 use rehearse_nomad::agent_config::{CLIENT_COMPUTE_MHZ, CLIENT_MEMORY_MB};
 use rehearse_nomad::spec::{AgentName, ClusterSpec, DEFAULT_DATACENTER, Role};
@@ -40,14 +39,7 @@ pub struct ClusterShape {
 impl ClusterShape {
     /// Determines the shape from jobs, as far as they can be parsed. Errors in them are reported when they
     /// are run.
-    pub fn of<'t>(jobs: impl Iterator<Item = (&'t str, Values)>) -> Self {
-        let files: Vec<_> = jobs
-            .map(|(text, values)| ParsedJobFile::read(text, |_| values))
-            .collect();
-        Self::of_files(files.iter())
-    }
-
-    pub fn of_files<'f>(files: impl Iterator<Item = &'f ParsedJobFile>) -> Self {
+    pub fn of<'f>(files: impl Iterator<Item = &'f ParsedJobFile>) -> Self {
         let jobs: Vec<Job> = files
             .filter_map(ParsedJobFile::job_despite_errors)
             .collect();

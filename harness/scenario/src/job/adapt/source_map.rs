@@ -21,7 +21,7 @@ pub struct JobSettingPath {
 }
 
 impl JobSettingPath {
-    pub fn new(owner: &str, path: &str) -> Self {
+    pub(crate) fn new(owner: &str, path: &str) -> Self {
         Self {
             owner: owner.to_owned(),
             path: path.replace("[0]", ""),

@@ -61,6 +61,13 @@ fn difference_texts(adapted: &FittedJob) -> Vec<String> {
         .collect()
 }
 
+fn shape_of<'t>(jobs: impl Iterator<Item = (&'t str, Values)>) -> ClusterShape {
+    let files: Vec<_> = jobs
+        .map(|(text, values)| ParsedJobFile::read(text, |_| values))
+        .collect();
+    ClusterShape::of(files.iter())
+}
+
 #[test]
 fn values_that_simulated_agents_refuse_are_left_out() {
     let config = json!({ "command": "/bin/sleep", "work_dir": "/tmp" });
@@ -383,7 +390,7 @@ fn a_new_cluster_has_the_clients_that_its_jobs_need() {
     };
     let shape = |texts: &[String]| {
         let texts = texts.iter().map(|text| (text.as_str(), Values::default()));
-        ClusterShape::of(texts)
+        shape_of(texts)
     };
     let spec = || ClusterSpec::new("demo", Arch::Amd64);
     let of = |spec: &ClusterSpec, number: u16| {
@@ -445,7 +452,7 @@ fn a_new_cluster_has_a_client_for_each_instance_with_a_fixed_port() {
     let clients = |texts: &[String]| {
         let texts = texts.iter().map(|text| (text.as_str(), Values::default()));
         let mut spec = ClusterSpec::new("demo", Arch::Amd64);
-        ClusterShape::of(texts).apply(&mut spec, true);
+        shape_of(texts).apply(&mut spec, true);
         let datacenter = |number: u16| {
             let own = spec
                 .agent_settings

@@ -41,16 +41,20 @@ impl<'s> Group<'s> {
 
 /// Returns the stops, starts and outages of a group.
 pub(super) fn incidents(seen: &RunObservations, group: &Group<'_>) -> Vec<Incident> {
+    if !group.job.is_service() {
+        return Vec::new();
+    }
+
     let mut found = Vec::new();
-    for &alloc in group.allocations.iter().filter(|_| group.job.is_service()) {
+    for &alloc in &group.allocations {
         let instance = Instance { seen, group, alloc };
         if let Some(at) = seen.struck_ms(alloc) {
             if group.running_at(at).all(|other| other.node == alloc.node) {
                 found.push(outage(&instance, at, &format!("`{}` was lost", alloc.node)));
             }
         } else if let Some(at) = alloc.stop_ms
- // The scheduler also stops a failed allocation when it replaces it.
- && alloc.status != ClientStatus::Failed
+            // The scheduler also stops a failed allocation when it replaces it.
+            && alloc.status != ClientStatus::Failed
         {
             if group
                 .running_at(at + seen.together_ms)

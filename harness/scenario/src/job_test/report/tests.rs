@@ -132,7 +132,7 @@ fn diff(is_new_job: bool) -> ChangeSinceCommit {
         );
         ParsedJobFile::read(&text, |_| Default::default())
     });
-    let outline = JobSourceMap::read("web.hcl", &new.prepared.text, new.blocks(), &|line| {
+    let outline = JobSourceMap::read("web.hcl", &new.text, new.blocks(), &|line| {
         format!("web.hcl:{line}")
     });
     let [old, new] = [old, new].map(|file| JobSettings::of(&file, &file, &|text| text));

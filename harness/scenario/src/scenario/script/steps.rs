@@ -8,11 +8,11 @@ use rehearse_nomad::spelling::suggest;
 
 use crate::fault::Fault;
 use crate::grammar::{Keyword, KeywordArguments};
+use crate::lists::quoted;
 use crate::pick::{self, AgentSelector, has_role};
 use crate::probe::PROBES;
 use crate::scenario::ScenarioProblem;
 use crate::scenario::reader::{Reader, Span, Started};
-use crate::scenario::reference::quoted_list;
 use crate::step::{
     ArgumentDependency, BlockLabel, BlockLabelKind, FORMS, ParsedStepBlock, Step, StepSyntax,
     measure_in,
@@ -201,13 +201,13 @@ impl Reader<'_> {
                 if given.len() <= 1 {
                     return;
                 }
-                format!("`{name}` takes only one of {}", quoted_list(&given))
+                format!("`{name}` takes only one of {}", quoted(&given))
             }
             ArgumentDependency::AtLeastOne(names) => {
                 if names.iter().any(|name| block.body.has_attribute(name)) {
                     return;
                 }
-                format!("`{name}` takes at least one of {}", quoted_list(names))
+                format!("`{name}` takes at least one of {}", quoted(names))
             }
         };
         self.add_problem(block.ident.span(), message);

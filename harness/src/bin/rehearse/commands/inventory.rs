@@ -12,7 +12,7 @@ use rehearse_nomad::exit::Exit;
 use rehearse_nomad::inventory::Inventory;
 use rehearse_nomad::setting::ValueStorage;
 use rehearse_scenario::compare::LastResults;
-use rehearse_scenario::inventory;
+use rehearse_scenario::{inventory, runner};
 
 use crate::context::{Context, variable};
 use crate::live::{MachineArgs, Where};
@@ -70,7 +70,7 @@ pub async fn run(args: InventoryArgs, context: &Context) -> Result<ExitCode, Fai
         }
         Where::Docker | Where::Process => read_local(&args, context).await?,
     };
-    let summary = inventory::store(inventory, &args.report, context.secrets())
+    let summary = runner::store_inventory(inventory, &args.report, context.secrets())
         .map_err(Failure::environment)?;
     match context.format {
         OutputFormat::Json => output::json(&summary),

@@ -5,7 +5,7 @@ use std::process::ExitCode;
 
 use clap::ValueEnum;
 use nomad_harness::failure::Failure;
-use nomad_harness::matrix::{self, CellPlan, CellTrigger, MatrixCell};
+use nomad_harness::matrix::{self, CellTrigger, MatrixCell};
 use nomad_harness::runs::{self, SCENARIO_FOLDER};
 use rehearse_hcl::encoding::read_text;
 use rehearse_nomad::escape;
@@ -82,28 +82,27 @@ enum When {
 
 pub async fn run(args: &MatrixArgs, context: &Context) -> Result<ExitCode, Failure> {
     let file = &args.file;
-    let mut plans = read(file)?;
+    let mut cells = read(file)?;
     let mut options = format!("--file={}", escape::shell(&file.to_string_lossy()));
     if let Some(when) = args.when {
         let (word, occasion) = match when {
             When::Change => ("change", CellTrigger::Change),
             When::Nightly => ("nightly", CellTrigger::Nightly),
         };
-        plans.retain(|plan| plan.cell.when.contains(&occasion));
+        cells.retain(|cell| cell.when.contains(&occasion));
         options += &format!(" --when={word}");
     }
-    let cells: Vec<&MatrixCell> = plans.iter().map(|plan| &plan.cell).collect();
     match &args.command {
-        Some(_) if plans.is_empty() => {
+        Some(_) if cells.is_empty() => {
             return Err(Failure::input("no cell matches `--when`").hint("rehearse matrix"));
         }
-        Some(Command::Run(args)) => return run_cells(args, plans, context).await,
+        Some(Command::Run(args)) => return run_cells(args, cells, context).await,
         Some(Command::Merge(MatrixReportArgs { report })) => {
             let _lock = runs::prepare_folder(report)?;
-            let verdict = finish(&plans, report, context)?;
+            let verdict = finish(&cells, report, context)?;
             return Ok(verdict.exit_code().into());
         }
-        None if args.gitlab => output::json(&matrix::gitlab::pipeline(&plans, &options)),
+        None if args.gitlab => output::json(&matrix::gitlab::pipeline(&cells, &options)),
         None if args.github => output::text(&json!({ "include": cells }).to_string()),
         None if context.format == OutputFormat::Json => output::json(&cells),
         None => output::text(&table(&cells)),
@@ -111,7 +110,7 @@ pub async fn run(args: &MatrixArgs, context: &Context) -> Result<ExitCode, Failu
     Ok(ExitCode::SUCCESS)
 }
 
-fn read(file: &Path) -> Result<Vec<CellPlan>, Failure> {
+fn read(file: &Path) -> Result<Vec<MatrixCell>, Failure> {
     let name = file.display().to_string();
     let text = read_text(file).map_err(|error| {
 Failure::input(format!("cannot read `{name}`: {error}")).hint(
@@ -124,15 +123,15 @@ r#"printf 'cells "nomad" {\n  archs = ["amd64"]\n  versions = ["1.11.3"]\n  scen
     let scenarios = scenario::script_names(Path::new(SCENARIO_FOLDER)).map_err(Failure::input)?;
     let selects_scenarios =
         |word: &str| scenario::chosen(&[word.to_owned()], Path::new(SCENARIO_FOLDER)).is_ok();
-    matrix::read_plans(&name, &text, &scenarios, selects_scenarios).map_err(Failure::input)
+    matrix::read(&name, &text, &scenarios, selects_scenarios).map_err(Failure::input)
 }
 
 async fn run_cells(
     args: &MatrixRunArgs,
-    mut plans: Vec<CellPlan>,
+    mut cells: Vec<MatrixCell>,
     context: &Context,
 ) -> Result<ExitCode, Failure> {
-    let names = plans.iter().map(|plan| plan.cell.name.as_str());
+    let names = cells.iter().map(|cell| cell.name.as_str());
     if let Some(unknown) = args
         .cells
         .iter()
@@ -144,32 +143,32 @@ async fn run_cells(
     for option in &args.options {
         matrix::run::check_typed_option(option).map_err(Failure::input)?;
     }
-    plans.retain(|plan| args.cells.is_empty() || args.cells.contains(&plan.cell.name));
+    cells.retain(|cell| args.cells.is_empty() || args.cells.contains(&cell.name));
     let reports = &args.folder.report;
     let _lock = runs::prepare_folder(reports)?;
-    for plan in &mut plans {
-        plan.options.extend_from_slice(&args.options);
-        plan.forget_results(reports)?;
+    for cell in &mut cells {
+        cell.options.extend_from_slice(&args.options);
+        cell.forget_results(reports)?;
     }
     let seed = args.seed.unwrap_or_else(runs::random_seed);
     let interrupt = signals::interrupt();
     let mut has_machine_problem = false;
-    for plan in plans.iter().take_while(|_| !interrupt.is_raised()) {
-        output::progress(&format!("cell `{}`", plan.cell.name));
+    for cell in cells.iter().take_while(|_| !interrupt.is_raised()) {
+        output::progress(&format!("cell `{}`", cell.name));
         let progress = |line: &str| output::progress(&format!("  {line}"));
-        let status = plan.run(reports, seed, &interrupt, &progress).await?;
+        let status = cell.run(reports, seed, &interrupt, &progress).await?;
         has_machine_problem |= status.code() == Some(Exit::MachineProblem as i32);
     }
 
-    let verdict = finish(&plans, reports, context)?;
+    let verdict = finish(&cells, reports, context)?;
     if verdict == Verdict::Inconclusive && has_machine_problem {
         return Ok(Exit::MachineProblem.into());
     }
     Ok(verdict.exit_code().into())
 }
 
-fn finish(plans: &[CellPlan], reports: &Path, context: &Context) -> Result<Verdict, Failure> {
-    let matrix = matrix::merge::merge(plans, reports)?;
+fn finish(cells: &[MatrixCell], reports: &Path, context: &Context) -> Result<Verdict, Failure> {
+    let matrix = matrix::merge::merge(cells, reports)?;
     match context.format {
         OutputFormat::Json => output::json(&matrix),
         OutputFormat::Text => output::text(&matrix.text(output::table)),
@@ -179,7 +178,7 @@ fn finish(plans: &[CellPlan], reports: &Path, context: &Context) -> Result<Verdi
     Ok(matrix.verdict)
 }
 
-fn table(cells: &[&MatrixCell]) -> String {
+fn table(cells: &[MatrixCell]) -> String {
     let mut rows = Vec::new();
     for cell in cells {
         let version = cell.version.as_ref().map(ToString::to_string);

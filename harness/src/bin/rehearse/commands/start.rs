@@ -117,7 +117,7 @@ async fn start_agents(
     loop {
         leftovers::undo(cluster, UndoScope::ToStart(agents), &kept).await?;
         let unhealed: Vec<_> = kept.iter().map(|(_, agent)| agent.clone()).collect();
-        match cluster.heal_and_start(agents, &unhealed).await {
+        match cluster.start_agents(agents, &unhealed).await {
             // For example, the agent cannot run with a full disk.
             Err(LifecycleError::Ended { agent: ended, .. }) if unhealed.contains(&ended) => {
                 kept.retain(|(_, agent)| *agent != ended);

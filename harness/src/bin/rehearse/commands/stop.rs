@@ -35,7 +35,7 @@ pub async fn run(args: StopArgs, context: &Context) -> Result<ExitCode, Failure>
             selected.cluster
         ));
     }
-    for (agent, killed) in cluster.stop_or_kill_agents(&agents).await? {
+    for (agent, killed) in cluster.stop_agents(&agents).await? {
         output::message(&format!(
             "warning: `{agent}` did not stop cleanly: {killed}"
         ));

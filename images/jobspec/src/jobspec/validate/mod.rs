@@ -80,22 +80,6 @@ fn validate_for(job: &Job, version: &Version) -> Vec<String> {
     found.messages()
 }
 
-/// Returns the errors that servers of a version report for a job from a file. They are separate for
-/// each part of the job, without titles. Ports, and groups without tasks, must be checked in the file.
-pub fn refusals(job: &Job, version: &Version) -> Vec<Refusal> {
-    let mut found = Vec::new();
-    for (group, task, errors) in errors_by_part(job, version) {
-        for message in errors.messages() {
-            found.push(Refusal {
-                group,
-                task,
-                message,
-            });
-        }
-    }
-    found
-}
-
 /// Like [`refusals`], but returns each single error, with the byte offset of its cause. `written` is the block `job`.
 pub fn located_refusals(
     job: &Job,

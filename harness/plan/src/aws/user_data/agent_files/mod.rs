@@ -206,7 +206,7 @@ impl MergedAgentConfig {
     /// Parses the agent's files that executing the user data created, given as path and text. For
     /// values that did not change, the places are copied from `parsed`, which was parsed from the
     /// text of the user data.
-    pub fn left(files: &[(String, String)], parsed: &Self) -> Self {
+    pub(crate) fn left(files: &[(String, String)], parsed: &Self) -> Self {
         let mut left = Self::of(files);
         left.executed = true;
         let known = parsed.settings();
@@ -269,7 +269,7 @@ impl MergedAgentConfig {
     }
 
     /// Returns a boolean setting; `None` if it is not set.
-    pub fn flag(&self, key: &str) -> Option<bool> {
+    pub(crate) fn flag(&self, key: &str) -> Option<bool> {
         self.get(key)?.value.as_bool()
     }
 
@@ -295,14 +295,14 @@ impl MergedAgentConfig {
     }
 
     /// Returns each file's path with its settings.
-    pub fn by_file(&self) -> impl Iterator<Item = (&str, Vec<AgentConfigEntry>)> {
+    pub(crate) fn by_file(&self) -> impl Iterator<Item = (&str, Vec<AgentConfigEntry>)> {
         self.files
             .iter()
             .map(|file| (file.path.as_str(), file.settings.clone()))
     }
 
     /// Returns the empty blocks of a file: path, place. [`MergedAgentConfig::settings`] does not contain them.
-    pub fn empty_blocks(&self, path: &str) -> Vec<(String, Site)> {
+    pub(crate) fn empty_blocks(&self, path: &str) -> Vec<(String, Site)> {
         let files = self.files.iter().filter(|file| file.path == path);
         files.flat_map(|file| file.empty.clone()).collect()
     }
@@ -325,7 +325,7 @@ impl MergedAgentConfig {
     }
 
     /// Returns the same texts, including those with `${...}`, which the machine's shell fills in.
-    pub fn joins_as_written(&self) -> Vec<(String, Site)> {
+    pub(crate) fn joins_as_written(&self) -> Vec<(String, Site)> {
         self.join_texts(|value| match value {
             Value::Unknown(unknown) => as_written(unknown).map(str::to_owned),
             value => value.to_text(),
@@ -350,7 +350,7 @@ impl MergedAgentConfig {
     }
 
     /// Returns the path of the last file that sets a key.
-    pub fn file_of(&self, key: &str) -> Option<&str> {
+    pub(crate) fn file_of(&self, key: &str) -> Option<&str> {
         let file = self
             .files
             .iter()

@@ -699,9 +699,10 @@ fn the_printed_block_accepts_the_differences_and_no_others() {
     );
     let warnings = outcome.warnings();
     assert!(
-        warnings.len() == 2
+        warnings.len() == 3
             && warnings[0].contains("`clinets`")
-            && warnings[1].contains("`clients`"),
+            && warnings[1].contains("`clients`")
+            && warnings[2].contains("`*`"),
         "{warnings:?}"
     );
 }

@@ -76,7 +76,7 @@ pub async fn run(
         Some(_) => LocalSettings::Adopted,
         None => LocalSettings::Presets,
     };
-    let mut outcome = config::compare_local(&here, local, &there, &|agent, key| {
+    let mut outcome = config::compare(&here, local, &there, &|agent, key| {
         known_reason(&cluster, agent, key)
     });
     outcome.not_compared.extend(without_agent);
