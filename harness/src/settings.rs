@@ -183,8 +183,7 @@ pub fn top_level_text(text: &str, key: &str) -> Option<String> {
 /// Reads the file's text and checks it against the options of `command`. `refused` is an additional check: it
 /// returns what is wrong with an entry that the command line accepts.
 ///
-/// # Errors
-/// All problems, each with its position.
+/// Fails with all problems, each with its position.
 pub fn read(
     file: &str,
     text: &str,

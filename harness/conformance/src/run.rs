@@ -72,8 +72,7 @@ pub struct ConformanceAborted {
 ///
 /// `version` is the version of Nomad that the cluster runs or simulates. It decides which laws apply.
 ///
-/// # Errors
-/// [`ConformanceAborted`] after an interrupt, and as soon as an agent does not run.
+/// Fails with [`ConformanceAborted`] after an interrupt, and as soon as an agent does not run.
 pub async fn check(
     target: &dyn Target,
     cases: &[ConformanceCase],

@@ -73,9 +73,7 @@ const CONSUL_PROGRAMS: &[&str] = &["consul", "run-consul", "vault", "run-vault"]
 /// succeeded. If the user data needs something that it does not install, the machine's image must
 /// contain it. Then it runs again with the machine's Packer template, or with Nomad installed.
 ///
-/// # Errors
-///
-/// [`BootError`]. A failure of the user data itself is not an error. The container is always removed.
+/// Fails with [`BootError`]. A failure of the user data itself is not an error. The container is always removed.
 pub(crate) async fn boot(
     docker: &dyn AgentRuntime,
     subject: &BootableMachine,

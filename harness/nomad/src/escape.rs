@@ -72,7 +72,6 @@ pub struct EscapedLines(String);
 impl EscapedLines {
     /// Adds a line. This is for `writeln!`; only the line end at the end of `text` is used as one.
     ///
-    /// # Errors
     /// Never fails.
     pub fn write_fmt(&mut self, text: std::fmt::Arguments<'_>) -> std::fmt::Result {
         let text = text.to_string();

@@ -9,8 +9,7 @@ use std::time::{Duration, Instant};
 /// Replaces the content of a file, completely or not at all. Mode and owner are kept, and links still
 /// work. New files can only be read by their owner.
 ///
-/// # Errors
-/// An error of the system. The file then has its old content.
+/// Fails with an error of the system. The file then has its old content.
 pub fn replace(path: &Path, text: &str) -> io::Result<()> {
     let path = fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
     let known = fs::metadata(&path).ok();
@@ -46,8 +45,7 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 /// Waits until no other process has locked the file, then locks it. `taken` is called each time it is
 /// still locked. Returns whether the lock was taken in time. It is released when the file is closed.
 ///
-/// # Errors
-/// An error of the system, if the file cannot be locked.
+/// Fails with an error of the system, if the file cannot be locked.
 pub async fn lock_within(file: &File, within: Duration, taken: impl Fn()) -> io::Result<bool> {
     let since = Instant::now();
     loop {

@@ -136,8 +136,7 @@ impl<E: NumberedJournalEntry> JournalFile<E> {
 
     /// Records a change before it is made, with the next number. It is on disk when this returns.
     ///
-    /// # Errors
-    /// [`JournalError`]. The change must not be made then.
+    /// Fails with [`JournalError`]. The change must not be made then.
     pub fn about_to(&mut self, entry: impl FnOnce(u64) -> E) -> Result<u64, JournalError> {
         let entry = entry(self.last + 1);
         self.write(&JournalLine::Fault(entry.clone()))?;
@@ -148,8 +147,7 @@ impl<E: NumberedJournalEntry> JournalFile<E> {
 
     /// Records that a change was undone. If no others are left, the file is emptied.
     ///
-    /// # Errors
-    /// [`JournalError`]. The change will be undone again later, which does no harm.
+    /// Fails with [`JournalError`]. The change will be undone again later, which does no harm.
     pub fn healed(&mut self, number: u64) -> Result<(), JournalError> {
         if !self.open.contains_key(&number) {
             return Ok(());

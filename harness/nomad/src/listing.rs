@@ -23,8 +23,7 @@ pub fn is_ignored(path: &Path) -> bool {
 
 /// Returns the files and links that are not [ignored](is_ignored), sorted. Links are not followed.
 ///
-/// # Errors
-/// The folder that cannot be read, and why.
+/// Fails with the folder that cannot be read, and why.
 pub fn files(folder: &Path, depth: ListingDepth) -> Result<Vec<PathBuf>, (PathBuf, io::Error)> {
     let failed = |error| (folder.to_owned(), error);
     let mut found = Vec::new();

@@ -152,8 +152,7 @@ where
 /// Repeats a check with pauses of `interval` for the whole `duration`. The first `Err` ends it. Returns
 /// the number of checks. If there was none, this is an error, because nothing was proved.
 ///
-/// # Errors
-/// [`PollError::Broken`]; [`PollError::TimedOut`] if the last check did not complete.
+/// Fails with [`PollError::Broken`]; [`PollError::TimedOut`] if the last check did not complete.
 pub async fn throughout<F, Fut>(
     duration: Duration,
     interval: Duration,

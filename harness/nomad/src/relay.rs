@@ -50,8 +50,7 @@ impl Relay {
 
     /// Opens a connection to an address in the cluster.
     ///
-    /// # Errors
-    /// The task's error, or one of the relay. Only the second kind is kept for [`Relay::take_trouble`].
+    /// Fails with the task's error, or one of the relay. Only the second kind is kept for [`Relay::take_trouble`].
     pub async fn connect(&self, to: SocketAddr) -> io::Result<TcpStream> {
         let mut waiting = Waiting(self, Some(Instant::now()));
         let greeted = self.greet(to).await;
@@ -74,8 +73,7 @@ impl Relay {
 
     /// Opens a port of this machine that leads to an address in the cluster. It works until `tasks` is dropped.
     ///
-    /// # Errors
-    /// If there is no free port.
+    /// Fails if there is no free port.
     pub async fn forward(&self, to: SocketAddr, tasks: &mut JoinSet<()>) -> io::Result<SocketAddr> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
         let (address, relay) = (listener.local_addr()?, self.clone());
@@ -98,9 +96,6 @@ impl Relay {
     }
 
     /// Checks that the relay answers, and accepts the secret.
-    ///
-    /// # Errors
-    /// If it does not.
     pub async fn check(&self) -> io::Result<()> {
         self.greet(([0, 0, 0, 0], 0).into()).await.map(drop)
     }

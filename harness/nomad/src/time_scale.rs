@@ -32,8 +32,7 @@ impl Default for TimeScale {
 impl TimeScale {
     /// Creates a factor from 1 to 100.
     ///
-    /// # Errors
-    /// For any other number.
+    /// Fails for any other number.
     pub fn new(times: u32) -> Result<Self, NoTimeScale> {
         match times {
             1..=FACTOR_MAX => Ok(Self(times)),

@@ -44,9 +44,6 @@ struct ScriptStep {
 
 impl ShrinkableScript {
     /// Parses the steps of a script.
-    ///
-    /// # Errors
-    /// If it is not valid.
     pub fn of(file: &str, text: &str) -> Result<Self, ScriptError> {
         // This also checks the syntax.
         let text = scenario::format(file, text)?;

@@ -156,8 +156,7 @@ impl FleetJob<'_> {
 
     /// Returns the job file.
     ///
-    /// # Errors
-    /// If containers are to run a program that is on the nodes.
+    /// Fails if containers are to run a program that is on the nodes.
     pub fn text(&self) -> Result<String, String> {
         let (program, artifact) = self.program()?;
         let args = self.args();

@@ -67,8 +67,7 @@ fn lines(file: &str, problems: &[Problem]) -> String {
 /// Reads and expands a matrix. `scenarios` are the names of all existing scenarios. `selects_scenarios` tells
 /// whether a word is a group, a pattern or a path of scenarios.
 ///
-/// # Errors
-/// [`MatrixError`], with every problem.
+/// Fails with [`MatrixError`], with every problem.
 pub fn read(
     file: &str,
     text: &str,

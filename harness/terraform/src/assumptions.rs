@@ -10,9 +10,7 @@ use super::variables;
 
 /// Parses `ADDRESS.ATTRIBUTE=VALUE` assumptions.
 ///
-/// # Errors
-///
-/// For an address without attribute, and values that do not parse.
+/// Fails for an address without attribute, and values that do not parse.
 pub(super) fn parse(
     given: &[(String, String)],
 ) -> Result<BTreeMap<String, BTreeMap<String, Value>>, EvalError> {

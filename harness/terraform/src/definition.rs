@@ -154,10 +154,8 @@ const BLOCK_TYPES: &[&str] = &[
 impl ModuleDefinition {
     /// Reads the configuration in a folder.
     ///
-    /// # Errors
-    ///
-    /// If there is none, or if any file has syntax errors. The error contains all of them, with file,
-    /// line and column.
+    /// Fails if there is none, or if any file has syntax errors. The error contains all of them, with file, line and
+    /// column.
     pub fn read(dir: &Path) -> Result<Self, DefinitionError> {
         let unreadable = |dir: &Path, source| DefinitionError::Unreadable {
             dir: dir.to_owned(),

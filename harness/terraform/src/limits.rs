@@ -16,9 +16,7 @@ pub(super) struct InstanceCounter {
 impl InstanceCounter {
     /// Counts instances before they are created.
     ///
-    /// # Errors
-    ///
-    /// If there are too many.
+    /// Fails if there are too many.
     pub(super) fn add(&self, instances: usize) -> Result<(), String> {
         let total = self.instances.get().saturating_add(instances);
         if total > INSTANCES_MAX {
@@ -36,9 +34,7 @@ const FIELDS_MAX: usize = 500_000;
 
 /// Checks the number of blocks and arguments of a resource.
 ///
-/// # Errors
-///
-/// If there are too many.
+/// Fails if there are too many.
 pub(super) fn check_fields(fields: usize) -> Result<(), String> {
     if fields > FIELDS_MAX {
         Err(format!(

@@ -89,10 +89,8 @@ struct Local {
 
 /// Returns the file with the state of a workspace in the folder `dir`.
 ///
-/// # Errors
-///
-/// If there is none, or it is stored elsewhere. The state of another workspace is never used, because
-/// it belongs to other machines.
+/// Fails if there is none, or it is stored elsewhere. The state of another workspace is never used, because it belongs
+/// to other machines.
 pub fn state_file(
     dir: &Path,
     data_dir: Option<&Path>,

@@ -51,8 +51,7 @@ pub(crate) struct ClientAgent {
 impl ClientAgent {
     /// Starts a client agent.
     ///
-    /// # Errors
-    /// If its port is in use, its files cannot be used, or its interface does not exist.
+    /// Fails if its port is in use, its files cannot be used, or its interface does not exist.
     pub(crate) async fn start(
         config: &AgentConfig,
         options: &ClientOptions,

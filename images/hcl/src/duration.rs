@@ -7,8 +7,7 @@ pub type Nanos = i64;
 
 /// Parses what Go's `time.ParseDuration` accepts.
 ///
-/// # Errors
-/// A description of the problem, with a suggestion if possible.
+/// Its error has a suggestion, if possible.
 pub fn parse(text: &str) -> Result<Nanos, String> {
     let (sign, mut rest) = match text.strip_prefix('-') {
         Some(rest) => (-1, rest),
@@ -35,9 +34,6 @@ pub fn parse(text: &str) -> Result<Nanos, String> {
 }
 
 /// Parses a duration that cannot be negative.
-///
-/// # Errors
-/// Like [`parse`].
 pub fn parse_unsigned(text: &str) -> Result<Duration, String> {
     let nanos = u64::try_from(parse(text)?);
     nanos
@@ -46,9 +42,6 @@ pub fn parse_unsigned(text: &str) -> Result<Duration, String> {
 }
 
 /// Parses a duration on a command line, where a whole number without a unit means seconds.
-///
-/// # Errors
-/// Like [`parse`].
 pub fn parse_or_seconds(text: &str) -> Result<Duration, String> {
     match text.parse::<u64>() {
         Ok(seconds) => parse_unsigned(&format!("{seconds}s")),

@@ -21,24 +21,21 @@ impl From<NotUtf8> for io::Error {
 
 /// Reads a file, and drops its byte order mark.
 ///
-/// # Errors
-/// If it cannot be read, or is not UTF-8.
+/// Fails if it cannot be read, or is not UTF-8.
 pub fn read_text(path: &Path) -> io::Result<String> {
     Ok(decode(&std::fs::read(path)?)?.to_owned())
 }
 
 /// Returns the text of a file's bytes, without a byte order mark.
 ///
-/// # Errors
-/// If they are not UTF-8.
+/// Fails if they are not UTF-8.
 pub fn decode(bytes: &[u8]) -> Result<&str, NotUtf8> {
     decode_with_mark(bytes).map(without_mark)
 }
 
 /// Like [`decode`], for a caller that reports a byte order mark, because Nomad rejects it in some files.
 ///
-/// # Errors
-/// If the bytes are not UTF-8.
+/// Fails if the bytes are not UTF-8.
 pub fn decode_with_mark(bytes: &[u8]) -> Result<&str, NotUtf8> {
     let valid = bytes.utf8_chunks().next().map_or("", |chunk| chunk.valid());
     // No text has a zero, but wider encodings put one beside each letter of ASCII.

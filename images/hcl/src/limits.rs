@@ -12,9 +12,7 @@ pub(crate) const ELEMENTS: usize = 10_000_000;
 
 /// Checks a value that others may contain.
 ///
-/// # Errors
-///
-/// If it is nested too deeply, or too large.
+/// Fails if it is nested too deeply, or too large.
 pub fn check(value: &Value) -> Result<(), String> {
     Size::default().add(value)
 }
@@ -31,9 +29,7 @@ pub struct Size {
 impl Size {
     /// Counts a part.
     ///
-    /// # Errors
-    ///
-    /// If it is nested too deeply, or all parts together are too large.
+    /// Fails if it is nested too deeply, or all parts together are too large.
     pub fn add(&mut self, value: &Value) -> Result<(), String> {
         for (value, depth) in Walk::of(value) {
             if depth > LEVELS {

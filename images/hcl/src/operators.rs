@@ -7,9 +7,7 @@ use super::value::{Unknown, Value};
 
 /// Applies `-` or `!`. `written` is the text of the expression, for unknown values.
 ///
-/// # Errors
-///
-/// If the value has another type.
+/// Fails if the value has another type.
 pub fn unary(operator: UnaryOperator, value: Value, written: &str) -> Result<Value, String> {
     if let Value::Unknown(unknown) = value {
         return Ok(Value::Unknown(unknown.within(written)));
@@ -39,9 +37,7 @@ pub(crate) fn takes_numbers(operator: BinaryOperator) -> bool {
 
 /// Applies an operator with two operands. `written` is the text of the expression, for unknown values.
 ///
-/// # Errors
-///
-/// If the values have other types, for a division by zero, and for numbers with more than 128 bits.
+/// Fails if the values have other types, for a division by zero, and for numbers with more than 128 bits.
 pub fn binary(
     left: Value,
     operator: BinaryOperator,

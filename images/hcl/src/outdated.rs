@@ -65,9 +65,7 @@ pub(crate) fn number_as_bool(value: Value, scope: &Scope<'_>, site: &Site) -> Va
 
 /// Parses a file for Terraform 0.11. Also returns what later versions refuse, and the current syntax.
 ///
-/// # Errors
-///
-/// The first position that neither version can parse.
+/// Fails at the first position that neither version can parse.
 pub fn parse_body(
     source: &Source,
 ) -> Result<(hcl_edit::structure::Body, Vec<(Site, String)>), SyntaxError> {

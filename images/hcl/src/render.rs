@@ -13,10 +13,6 @@ use hcl_edit::Span;
 use hcl_edit::template::Element;
 
 /// Parses and renders a template.
-///
-/// # Errors
-///
-/// Those of [`eval`].
 pub fn render(origin: &Origin, length: usize, style: Style, scope: &Scope<'_>) -> Evaluated {
     let nodes = template::parse(origin, length, style)?;
     render_all(&nodes, origin, scope)

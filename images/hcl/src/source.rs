@@ -96,9 +96,7 @@ impl Source {
 
     /// Reads a file. Like Terraform, it ignores a byte order mark.
     ///
-    /// # Errors
-    ///
-    /// Errors of the operating system, and a text that is not UTF-8.
+    /// Fails with errors of the operating system, and a text that is not UTF-8.
     pub fn read(path: &Path) -> std::io::Result<Arc<Self>> {
         Ok(Arc::new(Self::new(path, encoding::read_text(path)?)))
     }
@@ -206,9 +204,7 @@ impl Origin {
 
 /// Parses a file's text as HCL.
 ///
-/// # Errors
-///
-/// The first character that does not match, with line and column.
+/// Fails at the first character that does not match, with line and column.
 pub fn parse_body(source: &Source) -> Result<Body, SyntaxError> {
     with_masks(&source.text, text::parse_body).map_err(|error| error.in_file(&source.path))
 }
@@ -287,9 +283,7 @@ pub struct Code {
 /// Parses the first `length` bytes of a part of a file as an expression. Line breaks have no meaning in
 /// it, as between the braces of a template.
 ///
-/// # Errors
-///
-/// The first character that does not match, with line and column.
+/// Fails at the first character that does not match, with line and column.
 pub(crate) fn parse_expression(origin: &Origin, length: usize) -> Result<Code, SyntaxError> {
     // The parser only ignores line breaks between parentheses, so these are added. Therefore, spans
     // begin one byte before the part. This byte always exists, because it is the opening brace of the

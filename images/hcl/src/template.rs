@@ -64,9 +64,7 @@ pub(super) enum Part {
 
 /// Parses the first `length` bytes of a part of a file as a template.
 ///
-/// # Errors
-///
-/// A directive that is not closed, or a syntax error in an expression, with its position.
+/// Fails with a directive that is not closed, or a syntax error in an expression, with its position.
 pub(crate) fn parse(
     origin: &Origin,
     length: usize,

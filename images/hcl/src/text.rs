@@ -62,9 +62,6 @@ impl From<hcl_edit::parser::Error> for SyntaxError {
 }
 
 /// Parses a file.
-///
-/// # Errors
-/// The position of the problem.
 pub fn parse_body(text: &str) -> Result<Body, SyntaxError> {
     parse_body_or_mistake(text).map_err(|(error, _)| error)
 }
@@ -83,9 +80,6 @@ pub(crate) fn parse_body_or_mistake(text: &str) -> Result<Body, (SyntaxError, Mi
 }
 
 /// Parses a job file. If an object contains a key twice, the last value is used, as in Nomad.
-///
-/// # Errors
-/// The position of the problem.
 pub fn parse_job(text: &str) -> Result<Body, SyntaxError> {
     if is_json(text) {
         return Err(json_error(text));
@@ -130,9 +124,6 @@ fn invalid_json(text: &str, error: &serde_json::Error) -> SyntaxError {
 }
 
 /// Parses an expression.
-///
-/// # Errors
-/// The position of the problem.
 pub fn parse_expr(text: &str) -> Result<Expression, SyntaxError> {
     parsed(text, hcl_edit::parser::parse_expr).map_err(|(error, _)| error)
 }

@@ -9,9 +9,7 @@ use crate::template::{Node, Part, Placed, flush, strip_end, tree};
 
 /// Returns the parts of a parsed template. The parser has removed the indentation from its lines.
 ///
-/// # Errors
-///
-/// None, because the parser has already accepted it.
+/// Never fails, because the parser has already accepted it.
 pub(super) fn nodes<'t>(
     elements: impl IntoIterator<Item = &'t Element>,
     indent: usize,

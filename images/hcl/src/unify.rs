@@ -34,10 +34,6 @@ pub struct Field {
 
 impl Type {
     /// Parses a type constraint.
-    ///
-    /// # Errors
-    ///
-    /// If it is not a type.
     pub fn parse(expr: &Expression, origin: &Origin, scope: &Scope<'_>) -> Result<Self, EvalError> {
         let wrong = |message: String| fault(origin.site(hcl_edit::Span::span(expr)), message);
         match expr {
@@ -124,9 +120,7 @@ impl Type {
 
     /// Converts a value to this type, as Terraform does.
     ///
-    /// # Errors
-    ///
-    /// If it cannot be converted: the expected and the actual type.
+    /// Fails if it cannot be converted: the expected and the actual type.
     pub fn convert(&self, value: Value) -> Result<Value, String> {
         match (self, value) {
             (_, value @ (Value::Unknown(_) | Value::Resource(_) | Value::Null)) => Ok(value),

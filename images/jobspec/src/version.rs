@@ -32,8 +32,7 @@ pub struct CannotFollow(String);
 /// Parses a version to follow, e.g. `1.10.5`. For Enterprise builds (`1.10.5+ent`), it is the
 /// corresponding Community edition.
 ///
-/// # Errors
-/// [`CannotFollow`] for anything that is not a version between [`OLDEST`] and [`NEWEST`].
+/// Fails with [`CannotFollow`] for anything that is not a version between [`OLDEST`] and [`NEWEST`].
 pub fn parse(text: &str) -> Result<Version, CannotFollow> {
     let cannot = || CannotFollow(text.to_owned());
     let given: Version = text.parse().map_err(|_| cannot())?;

@@ -120,8 +120,7 @@ impl ImageRecipe {
     /// Returns a hash that changes when the size or time of any file changes. It is much faster than
     /// reading all files, and enough to recognize an image that was made on this machine.
     ///
-    /// # Errors
-    /// If a file does not exist or cannot be accessed.
+    /// Fails if a file does not exist or cannot be accessed.
     pub(crate) fn fingerprint(&self) -> io::Result<String> {
         use std::os::unix::fs::MetadataExt as _;
         let mut hash = Sha256::new();
@@ -157,9 +156,6 @@ impl ImageRecipe {
     }
 
     /// Reads all files and determines the image's name: `REPOSITORY:HASH-ARCHITECTURE`.
-    ///
-    /// # Errors
-    /// If a file cannot be read.
     pub fn seal(self, repository: &str) -> io::Result<ImageArchive> {
         let mut counter = Counter {
             hash: ring::digest::Context::new(&ring::digest::SHA256),
@@ -259,8 +255,7 @@ impl ImageArchive {
 
     /// Writes the archive.
     ///
-    /// # Errors
-    /// If a file can no longer be read, or has changed since it was hashed.
+    /// Fails if a file can no longer be read, or has changed since it was hashed.
     pub(crate) fn write(&self, out: impl Write) -> io::Result<()> {
         let config_name = format!("{}.json", self.digest);
         let manifest = json!([{

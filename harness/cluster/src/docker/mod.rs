@@ -472,9 +472,7 @@ pub trait AgentRuntime: Send + Sync {
 
 /// Removes the containers on which a label has this value.
 ///
-/// # Errors
-///
-/// If the engine does not remove them.
+/// Fails if the engine does not remove them.
 pub async fn remove_labelled(
     docker: &dyn AgentRuntime,
     label: &str,

@@ -79,8 +79,7 @@ pub struct TestProgram {
 impl Docker {
     /// Returns what the engine reports about itself.
     ///
-    /// # Errors
-    /// If it does not answer.
+    /// Fails if it does not answer.
     pub(crate) async fn report(&self) -> Result<EngineReport, DockerError> {
         let info = ask("inspect", "engine", self.client.info()).await?;
         let positive = |number: Option<i64>| number.and_then(|n| u64::try_from(n).ok());
@@ -101,8 +100,7 @@ impl Docker {
 
     /// Runs the program once with a privilege, and removes its container.
     ///
-    /// # Errors
-    /// If the engine fails. If it refuses the container, this is not an error but a result.
+    /// Fails if the engine fails. If it refuses the container, this is not an error but a result.
     pub(crate) async fn try_container(
         &self,
         specimen: &TestProgram,

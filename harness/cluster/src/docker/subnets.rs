@@ -126,8 +126,7 @@ const LOOPBACK: [(Ipv4Addr, u8); 1] = [(Ipv4Addr::new(127, 64, 0, 0), 10)];
 /// Returns free networks, to be tried in this order: another process may take one before it is created.
 /// The first one depends on `seed`, so that clusters that start at the same time rarely collide.
 ///
-/// # Errors
-/// If all are in use.
+/// Fails if all are in use.
 pub(crate) fn free_subnets(around: &UsedAddresses, seed: &str) -> Result<Vec<Subnet>, SubnetTaken> {
     free_in(&POOLS, around, seed)
 }

@@ -50,8 +50,7 @@ pub enum LicenseError {
 /// Returns the licence for servers of this version: from the requested file, or from
 /// `$NOMAD_LICENSE_PATH`. Returns `None` for versions that need none.
 ///
-/// # Errors
-/// If the version needs a licence and there is none, or if the file cannot be read.
+/// Fails if the version needs a licence and there is none, or if the file cannot be read.
 pub(crate) fn license(
     request: &EngineRequest,
     version: &Version,

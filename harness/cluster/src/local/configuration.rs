@@ -9,8 +9,7 @@ impl LocalCluster {
     /// Returns the text of the agent's configuration file, which contains the gossip key. The agent
     /// does not have to run.
     ///
-    /// # Errors
-    /// If the engine refuses, or the file does not exist.
+    /// Fails if the engine refuses, or the file does not exist.
     pub async fn configuration(&self, agent: &AgentName) -> Result<String, DockerError> {
         self.read_file(agent, &super::plan::config_path()).await
     }

@@ -195,8 +195,7 @@ pub(crate) async fn remove_run(docker: &dyn AgentRuntime, run: &str) -> Result<(
 /// Removes a whole cluster, even if parts of it are missing: containers, network, volumes, folder. Only
 /// the labels are needed.
 ///
-/// # Errors
-/// [`LifecycleError`], e.g. `Absent` if there is nothing with this name.
+/// Fails with [`LifecycleError`], e.g. `Absent` if there is nothing with this name.
 pub async fn tear_down(
     name: &str,
     docker: &dyn AgentRuntime,
@@ -248,8 +247,7 @@ pub async fn tear_down(
 /// Checks whether parts of a cluster were removed without `rehearse`, and completes an interrupted
 /// removal. Other problems are reported when the cluster is opened.
 ///
-/// # Errors
-/// [`LifecycleError::Broken`], and errors of Docker.
+/// Fails with [`LifecycleError::Broken`], and errors of Docker.
 pub async fn check(
     name: &str,
     docker: &dyn AgentRuntime,
@@ -318,8 +316,7 @@ impl LocalCluster {
     /// Stops agents at the same time, with SIGTERM and after [`STOP_WITHIN`] with SIGKILL. An agent that is
     /// already stopped stays stopped. Returns the agents that had to be killed.
     ///
-    /// # Errors
-    /// [`LifecycleError::Agent`] for the first agent that failed.
+    /// Fails with [`LifecycleError::Agent`] for the first agent that failed.
     pub async fn stop_agents(
         &self,
         agents: &[AgentName],
@@ -341,8 +338,7 @@ impl LocalCluster {
     /// start with the network faults and limits that they had. Waits until each agent answers, and returns
     /// those that run but do not answer, e.g. a client that waits for servers.
     ///
-    /// # Errors
-    /// [`LifecycleError::Agent`] or [`LifecycleError::Ended`] for the first agent that failed.
+    /// Fails with [`LifecycleError::Agent`] or [`LifecycleError::Ended`] for the first agent that failed.
     pub async fn start_agents(
         &self,
         agents: &[AgentName],
@@ -511,8 +507,7 @@ impl LocalCluster {
 
     /// Waits until the cluster is ready, as after `rehearse up`.
     ///
-    /// # Errors
-    /// [`LifecycleError::NotReady`] with all unmet conditions.
+    /// Fails with [`LifecycleError::NotReady`] with all unmet conditions.
     pub async fn wait_ready(
         &self,
         timeout: Duration,

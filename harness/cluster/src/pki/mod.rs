@@ -63,9 +63,7 @@ pub enum CreateError {
 /// Checks a network from which operators reach the cluster's API, by the rules of the variable
 /// `operator_cidrs` in `terraform/`.
 ///
-/// # Errors
-///
-/// If it is not a valid network, or covers the whole internet.
+/// Fails if it is not a valid network, or covers the whole internet.
 pub fn operator_network(text: &str) -> Result<(), String> {
     match rehearse_nomad::spec::parse_network(text).map(|network| network.prefix_len()) {
         None => Err("expected a network in CIDR notation, e.g. `198.51.100.7/32`".to_owned()),
@@ -88,9 +86,7 @@ pub(crate) fn folder_of(kind: LeafKind) -> &'static str {
 /// Creates the folder with a new authority, its certificates and a gossip key, valid from `now` on. If
 /// it fails, no folder is left.
 ///
-/// # Errors
-///
-/// If the folder is not empty, the region's name is invalid, or a file cannot be written.
+/// Fails if the folder is not empty, the region's name is invalid, or a file cannot be written.
 pub fn create(dir: &Path, region: &str, now: OffsetDateTime) -> Result<(), CreateError> {
     let has_valid_characters = region
         .chars()

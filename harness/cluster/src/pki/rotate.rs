@@ -56,10 +56,8 @@ pub enum RotateError {
 /// their files. All new files are written before the first old one is replaced. If it was interrupted,
 /// run it again.
 ///
-/// # Errors
-///
-/// If the folder contains no authority of `rehearse` or `nomad tls`, or belongs to another region, or
-/// if a file cannot be written.
+/// Fails if the folder contains no authority of `rehearse` or `nomad tls`, or belongs to another region, or if a file
+/// cannot be written.
 pub fn rotate(dir: &Path, region: &str, now: OffsetDateTime) -> Result<Vec<PathBuf>, RotateError> {
     let pair = CertificateAndKey {
         certificate: read_authority_file(dir, CA_FILE)?,

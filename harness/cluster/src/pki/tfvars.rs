@@ -34,9 +34,7 @@ pub enum TfvarsError {
 /// Sets variables in a file. Everything else in it stays, including comments. The values are HCL
 /// expressions. Do not store secrets there.
 ///
-/// # Errors
-///
-/// If the existing file has a syntax error, or the file cannot be written.
+/// Fails if the existing file has a syntax error, or the file cannot be written.
 pub fn write_tfvars(
     path: &Path,
     values: &[(&str, hcl_edit::expr::Expression)],
@@ -65,9 +63,7 @@ pub fn write_tfvars(
 /// Returns a number from a file of variables, also if it is written as a string; `None` if the file or
 /// the variable does not exist.
 ///
-/// # Errors
-///
-/// If the file has a syntax error or cannot be read.
+/// Fails if the file has a syntax error or cannot be read.
 pub fn read_tfvar(path: &Path, name: &str) -> Result<Option<u64>, TfvarsError> {
     let body = body(path)?;
     Ok(body.get_attribute(name).and_then(|attribute| {
@@ -78,10 +74,6 @@ pub fn read_tfvar(path: &Path, name: &str) -> Result<Option<u64>, TfvarsError> {
 }
 
 /// Returns whether a file sets this variable.
-///
-/// # Errors
-///
-/// The same as for [`read_tfvar`].
 pub fn has_tfvar(path: &Path, name: &str) -> Result<bool, TfvarsError> {
     Ok(body(path)?.has_attribute(name))
 }

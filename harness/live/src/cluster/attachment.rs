@@ -123,8 +123,7 @@ struct TerraformAgentOutput {
 impl AwsClusterDescription {
     /// Parses the outputs. `from` is the name of the file for messages.
     ///
-    /// # Errors
-    /// [`AttachmentError`], with all problems at once.
+    /// Fails with [`AttachmentError`], with all problems at once.
     pub fn read(text: &str, from: &str) -> Result<Self, AttachmentError> {
         let value = parse(text, from)?;
         let outputs = outputs_in(&value);

@@ -55,9 +55,6 @@ impl Refused {
 }
 
 /// Collects the information.
-///
-/// # Errors
-/// The error of AWS.
 pub(crate) async fn discover(
     attachment: &AwsClusterDescription,
     aws: &AwsClient,

@@ -116,8 +116,7 @@ impl MachineJournal {
 
     /// Records a change before it is made. It is on disk when this returns.
     ///
-    /// # Errors
-    /// [`JournalError`]. The change must not be made then.
+    /// Fails with [`JournalError`]. The change must not be made then.
     pub(crate) fn about_to(
         &mut self,
         agent: &AgentName,
@@ -135,8 +134,7 @@ impl MachineJournal {
 
     /// Records that a change was undone. If no others are left, the file is emptied.
     ///
-    /// # Errors
-    /// [`JournalError`]. The change will be undone again later, which does no harm.
+    /// Fails with [`JournalError`]. The change will be undone again later, which does no harm.
     pub(crate) fn healed(&mut self, number: u64) -> Result<(), JournalError> {
         self.0.healed(number)
     }

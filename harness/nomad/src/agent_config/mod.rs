@@ -140,8 +140,7 @@ const RESERVED: &[&str] = &[
 
 /// Checks additional settings for this version, and reports all problems at once.
 ///
-/// # Errors
-/// One error for each invalid setting.
+/// Fails with one error for each invalid setting.
 pub fn check_settings(spec: &ClusterSpec, version: &Version) -> Result<(), Vec<ConfigError>> {
     let mut errors: Vec<ConfigError> = Vec::new();
     if *version < VERSION_MIN {
@@ -232,8 +231,7 @@ pub struct ServerSecrets<'a> {
 ///
 /// `plan` contains all agents of the cluster. The file contains secrets (mode 0600).
 ///
-/// # Errors
-/// If this version does not support one of the settings.
+/// Fails if this version does not support one of the settings.
 pub fn render(
     spec: &ClusterSpec,
     plan: &[AgentPlan],

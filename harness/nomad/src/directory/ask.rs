@@ -41,8 +41,7 @@ impl AgentDirectory {
     /// servers would return. If all refuse the token, they are asked again for up to 10 s, because they may have just
     /// started.
     ///
-    /// # Errors
-    /// The error of the last server; [`ApiError::NoServer`] if there is none.
+    /// Fails with the error of the last server; [`ApiError::NoServer`] if there is none.
     pub async fn ask<T, F, Fut>(&self, call: F) -> Result<T, ApiError>
     where
         F: Fn(Api) -> Fut,
@@ -53,9 +52,6 @@ impl AgentDirectory {
 
     /// Like [`AgentDirectory::ask`], for calls that must not be repeated after every error. If an error is
     /// not `harmless`, no other server is called.
-    ///
-    /// # Errors
-    /// The same as for [`AgentDirectory::ask`].
     pub async fn ask_while<T, F, Fut>(
         &self,
         harmless: impl Fn(&ApiError) -> bool,
@@ -94,9 +90,6 @@ impl AgentDirectory {
 
     /// Reads from the leader, or stale if no server reaches one in time. Each request gets `within`.
     /// `read` must change nothing, because several servers may get it at once.
-    ///
-    /// # Errors
-    /// The same as for [`AgentDirectory::ask`].
     pub async fn read_or_stale<T, F, Fut>(
         &self,
         within: Duration,

@@ -289,9 +289,6 @@ impl AgentDirectory {
     /// Returns the allocations of a job, from the first server that answers. The servers list an allocation as running
     /// until its client reports something else, or its node is down. If its tasks are known to have ended with their
     /// client, it gets another status here.
-    ///
-    /// # Errors
-    /// The same as for [`AgentDirectory::ask`].
     pub async fn job_allocations(&self, job: &str) -> Result<Vec<AllocStub>, ApiError> {
         let listed = self.ask(|api| async move { api.job_allocations(job).await });
         let mut listed = listed.await?;

@@ -153,8 +153,7 @@ impl fmt::Display for EmulationFailure {
 /// Judges a run of the probe for `arch`. It succeeded only if the first line contains the architecture,
 /// the last line is `probe ok`, and the exit code is 0.
 ///
-/// # Errors
-/// [`BrokenEmulation`] with the most useful cause.
+/// Fails with [`BrokenEmulation`] with the most useful cause.
 pub fn judge(
     arch: Arch,
     log: &str,

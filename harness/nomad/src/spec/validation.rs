@@ -20,8 +20,7 @@ const FURTHER_REGION_LEN_MAX: usize = 12;
 impl ClusterSpec {
     /// Validates the specification and reports all problems at once.
     ///
-    /// # Errors
-    /// All problems, in the order of the fields.
+    /// Fails with all problems, in the order of the fields.
     pub fn validate(&self) -> Result<(), SpecError> {
         self.validate_as(self.adoption.is_some())
     }

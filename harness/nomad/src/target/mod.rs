@@ -273,8 +273,7 @@ pub trait Target: Send + Sync {
 
     /// Returns the functions of a local cluster.
     ///
-    /// # Errors
-    /// If it is not one. Scenarios that use them are skipped on other clusters.
+    /// Fails if it is not one. Scenarios that use them are skipped on other clusters.
     fn local(&self) -> Result<&dyn LocalTarget, ControlError> {
         unsupported("change the machines of", &all_agents())
     }

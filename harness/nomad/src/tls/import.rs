@@ -9,8 +9,7 @@ impl CertificateAuthority {
     /// Opens an existing authority, created here or by `nomad tls ca create`. The certificates that it
     /// signs are valid from `now` on.
     ///
-    /// # Errors
-    /// If the files do not contain an authority with a P-256 key.
+    /// Fails if the files do not contain an authority with a P-256 key.
     pub fn of_pair(
         region: &str,
         pair: CertificateAndKey,

@@ -107,8 +107,7 @@ pub struct CertificateAuthority {
 impl CertificateAuthority {
     /// Creates a new authority for the agents of `region`, valid from `now` on.
     ///
-    /// # Errors
-    /// If the system has no random numbers.
+    /// Fails if the system has no random numbers.
     pub fn new(region: &str, now: OffsetDateTime) -> Result<Self, TlsError> {
         let failed = |source| TlsError {
             what: "certificate authority".to_owned(),
@@ -149,8 +148,7 @@ impl CertificateAuthority {
     /// Creates an agent's certificate. It contains the name of its role in its region, its own name,
     /// `localhost` and its address.
     ///
-    /// # Errors
-    /// If the system has no random numbers.
+    /// Fails if the system has no random numbers.
     pub fn agent_leaf(&self, agent: &AgentPlan) -> Result<CertificateAndKey, TlsError> {
         let mut addresses = vec![Ipv4Addr::LOCALHOST, agent.address];
         // Certificates for a real cluster contain no other address.
@@ -161,8 +159,7 @@ impl CertificateAuthority {
 
     /// Creates the certificate for command lines and this harness.
     ///
-    /// # Errors
-    /// If the system has no random numbers.
+    /// Fails if the system has no random numbers.
     pub fn cli_leaf(&self) -> Result<CertificateAndKey, TlsError> {
         self.leaf(&self.region, LeafKind::Cli, "", &[])
     }
@@ -198,8 +195,7 @@ impl CertificateAuthority {
 
     /// Creates the certificate for another server than Nomad, with these names.
     ///
-    /// # Errors
-    /// If the system has no random numbers, or a name is invalid.
+    /// Fails if the system has no random numbers, or a name is invalid.
     pub fn server_leaf(&self, names: Vec<String>) -> Result<CertificateAndKey, TlsError> {
         let name = names.first().cloned().unwrap_or_default();
         let signed = self.sign(&name, names, &[], &[ExtendedKeyUsagePurpose::ServerAuth]);

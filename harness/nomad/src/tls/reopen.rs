@@ -24,8 +24,7 @@ impl CertificateAuthority {
     /// Opens an authority that [`CertificateAuthority::new`] has created for `region`. The certificates that it
     /// signs are valid from `now` on.
     ///
-    /// # Errors
-    /// If the files do not contain such an authority.
+    /// Fails if the files do not contain such an authority.
     pub fn reopen(
         region: &str,
         pair: CertificateAndKey,

@@ -212,9 +212,7 @@ impl AwsCluster {
 
     /// Removes the machines with a name or address, which may omit the keys. Returns a message.
     ///
-    /// # Errors
-    ///
-    /// If there is no such machine.
+    /// Fails if there is no such machine.
     pub fn take_out(&mut self, wanted: &str) -> Result<String, String> {
         let before = self.machines.len();
         let names = quoted(self.machines.iter().map(|machine| &machine.address));

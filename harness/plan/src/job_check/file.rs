@@ -46,8 +46,7 @@ fn in_mib(bytes: u64) -> String {
 
 /// Reads a job file. It keeps its byte order mark, because the check rejects one in JSON.
 ///
-/// # Errors
-/// If it cannot be read, is not UTF-8, or is larger than [`SIZE_MAX`].
+/// Fails if it cannot be read, is not UTF-8, or is larger than [`SIZE_MAX`].
 pub fn read(path: &Path) -> Result<String, JobFileReadError> {
     match encoding::decode_with_mark(&read_bytes(path)?) {
         Ok(text) => Ok(text.to_owned()),
@@ -72,8 +71,7 @@ pub fn searchable_text(path: &Path) -> Option<String> {
 
 /// Reads a file as it is.
 ///
-/// # Errors
-/// If it cannot be read, or is larger than [`SIZE_MAX`].
+/// Fails if it cannot be read, or is larger than [`SIZE_MAX`].
 pub fn read_bytes(path: &Path) -> Result<Vec<u8>, JobFileReadError> {
     let failed = |source| JobFileReadError::Read {
         path: path.to_owned(),

@@ -34,9 +34,7 @@ impl JobFileToCheck {
     /// Reads a job file, or all in a folder and its subfolders (`*.nomad.hcl`, `*.nomad`, `*.nomad.json`, and
     /// other `*.json` and `*.hcl` that contain a job). Hidden files and backups are skipped.
     ///
-    /// # Errors
-    ///
-    /// If the file, the folder, or anything below it cannot be read.
+    /// Fails if the file, the folder, or anything below it cannot be read.
     pub fn find(path: &Path) -> Result<Vec<Self>, JobFileError> {
         let mut paths = vec![path.to_owned()];
         if path.is_dir() {

@@ -11,8 +11,7 @@ use super::json;
 
 /// Returns whether a file is a job.
 ///
-/// # Errors
-/// Why it is none, if its name would allow one.
+/// Fails if it is none, although its name would allow one.
 pub fn is_job_file(path: &Path) -> Result<bool, UnreadFileReason> {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     let ends_with = |endings: &[&str]| endings.iter().any(|end| name.ends_with(end));

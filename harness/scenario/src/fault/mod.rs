@@ -172,9 +172,6 @@ impl Fault {
     }
 
     /// Injects the fault into one agent. `together` contains all agents that are affected at the same time.
-    ///
-    /// # Errors
-    /// If the target cannot do it.
     pub async fn inject(
         self,
         target: &dyn Target,
@@ -185,9 +182,6 @@ impl Fault {
     }
 
     /// Heals the fault. Does nothing to an agent that does not have it.
-    ///
-    /// # Errors
-    /// If the target cannot do it.
     pub async fn heal(self, target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
         (self.word().heal)(target, agent).await
     }

@@ -87,8 +87,7 @@ async fn trace_ineligibility(target: &dyn Target, agent: &AgentName) -> Option<S
 
 /// Drains an agent's node. [`crate::fault::Fault::Drain`] heals it.
 ///
-/// # Errors
-/// If the agent has no node, or no server accepts the request in time.
+/// Fails if the agent has no node, or no server accepts the request in time.
 pub(crate) async fn drain(
     target: &dyn Target,
     agent: &AgentName,

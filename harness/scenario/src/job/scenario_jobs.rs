@@ -75,8 +75,7 @@ pub struct UserRequest {
 impl UserRequest {
     /// Reads an address such as `http://web/orders`, and headers such as `Host: shop.test`.
     ///
-    /// # Errors
-    /// What is wrong. It contains no value of a header.
+    /// Its error contains no value of a header.
     pub fn parse(url: &str, headers: &[String], expect: Option<&str>) -> Result<Self, String> {
         let wrong =
             || "expected the name of a service and a path, such as `http://web/orders`".to_owned();
@@ -111,9 +110,6 @@ impl UserRequest {
 
 impl ScenarioJobs {
     /// Checks that the services and the job that the user has named exist.
-    ///
-    /// # Errors
-    /// What is wrong.
     pub fn check_names(&self) -> Result<(), String> {
         for UserRequest { service, .. } in &self.requests {
             if self.endpoint(service).is_none() {

@@ -24,8 +24,7 @@ use crate::step::{Register, Step, all_steps};
 
 /// Replaces the sample service of a scenario by these jobs.
 ///
-/// # Errors
-/// A description of the reason, if the scenario cannot be used with other jobs.
+/// Fails if the scenario cannot be used with other jobs.
 pub fn replace_sample_service(
     scenario: &Scenario,
     jobs: &[ScenarioJob],
@@ -47,8 +46,7 @@ pub fn takes_jobs(scenario: &Scenario) -> bool {
 impl ScenarioJobs {
     /// Returns the scenario with these jobs in place of its sample service.
     ///
-    /// # Errors
-    /// A description of the reason, if the scenario cannot be used with other jobs.
+    /// Fails if the scenario cannot be used with other jobs.
     pub fn put_into(&self, scenario: &Scenario) -> Result<Scenario, String> {
         let name = &scenario.name;
         let submitted = scenario.steps.iter().position(|step| {

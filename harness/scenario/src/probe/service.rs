@@ -165,8 +165,7 @@ pub struct AllocAddress {
 
 /// Returns the address of an allocation's port.
 ///
-/// # Errors
-/// If no server answers, or the API returns an error.
+/// Fails if no server answers, or the API returns an error.
 pub(crate) async fn place(
     agents: &AgentDirectory,
     alloc: &str,

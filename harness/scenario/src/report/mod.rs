@@ -194,8 +194,7 @@ impl fmt::Debug for NoSuchMeasure {
 impl Report {
     /// Returns the value of a measurement, e.g. of `leaderless_ms`.
     ///
-    /// # Errors
-    /// [`NoSuchMeasure`], which lists those that the run has.
+    /// Fails with [`NoSuchMeasure`], which lists those that the run has.
     pub fn measure(&self, name: &str) -> Result<f64, NoSuchMeasure> {
         if let Some(measure) = self.measures.iter().find(|measure| measure.name == name) {
             return Ok(measure.value);

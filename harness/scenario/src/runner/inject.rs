@@ -13,8 +13,7 @@ use crate::step::{ActiveFaults, StepContext, StepError, inject_and_check};
 
 /// Injects a fault, records it in the cluster's journal, and checks its effect. Returns the agents.
 ///
-/// # Errors
-/// If no agent can be chosen, or the fault has no effect. What was changed until then is in the journal.
+/// Fails if no agent can be chosen, or the fault has no effect. What was changed until then is in the journal.
 pub async fn inject_and_keep(
     target: &dyn Target,
     fault: Fault,

@@ -51,8 +51,7 @@ pub struct UndoOutcome {
 
 /// Undoes the changes, the newest first. This can be repeated.
 ///
-/// # Errors
-/// [`JournalError`]; it is `Busy` while a run is in progress. Nothing is changed then.
+/// Fails with [`JournalError`]; it is `Busy` while a run is in progress. Nothing is changed then.
 pub async fn undo_leftovers(
     target: &dyn Target,
     extent: UndoScope<'_>,
@@ -61,9 +60,6 @@ pub async fn undo_leftovers(
 }
 
 /// Returns the network faults and limits that were injected by hand. What a killed run has left is not among them.
-///
-/// # Errors
-/// If the journal cannot be read.
 pub fn machine_faults_by_hand(
     target: &dyn Target,
 ) -> Result<Vec<(Fault, AgentName)>, JournalError> {
@@ -86,9 +82,6 @@ pub fn machine_faults_by_hand(
 }
 
 /// Like [`undo_leftovers`], but leaves the `kept` faults.
-///
-/// # Errors
-/// The same.
 pub async fn undo_except(
     target: &dyn Target,
     extent: UndoScope<'_>,

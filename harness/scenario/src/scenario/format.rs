@@ -8,8 +8,7 @@ use super::problem::{ScenarioProblem, ScriptError};
 
 /// Formats a script.
 ///
-/// # Errors
-/// [`ScriptError`] if it is not valid HCL.
+/// Fails with [`ScriptError`] if it is not valid HCL.
 pub fn format(file: &str, text: &str) -> Result<String, ScriptError> {
     text::parse_body(text).map_err(|error| ScriptError {
         problems: vec![ScenarioProblem::syntax(file, error)],

@@ -262,8 +262,7 @@ impl ScenarioSource {
 
     /// Parses the scenario, with these values for its variables.
     ///
-    /// # Errors
-    /// [`ScriptError`] with all problems.
+    /// Fails with [`ScriptError`] with all problems.
     pub fn read(&self, given: &BTreeMap<String, String>) -> Result<Scenario, ScriptError> {
         script::read(&self.file, &self.text, self.folder.as_deref(), given)
     }
@@ -342,8 +341,7 @@ pub fn valid(folder: &Path) -> Vec<Scenario> {
 
 /// Returns the names of [`scripts`], without reading a file.
 ///
-/// # Errors
-/// [`LibraryError::Read`], if the folder cannot be read.
+/// Fails with [`LibraryError::Read`], if the folder cannot be read.
 pub fn script_names(folder: &Path) -> Result<Vec<String>, LibraryError> {
     let all = list(folder)?;
     Ok(all.iter().map(|listed| listed.name().to_owned()).collect())
@@ -396,8 +394,7 @@ pub fn left_out(folder: &Path, depth: ListingDepth) -> Vec<String> {
 /// and `?` matches any character. [`OUTAGES`] selects all scripts with an incident, unless there is a script
 /// with that name.
 ///
-/// # Errors
-/// One error for each pattern without a match.
+/// Fails with one error for each pattern without a match.
 pub fn chosen(
     patterns: &[String],
     folder: &Path,

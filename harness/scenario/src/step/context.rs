@@ -355,8 +355,7 @@ impl<'t> StepContext<'t> {
     /// servers have one, returns those whose fault only affects the network between agents, e.g. a blocked
     /// port.
     ///
-    /// # Errors
-    /// [`StepError::Inconclusive`] if there is no server to ask.
+    /// Fails with [`StepError::Inconclusive`] if there is no server to ask.
     pub(super) fn agents_to_ask(&self, what: &str) -> Result<AgentDirectory, StepError> {
         let untouched = self.untouched();
         if untouched.servers().next().is_some() {

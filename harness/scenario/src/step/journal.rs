@@ -71,16 +71,14 @@ pub struct RunJournal(Mutex<journal::JournalFile<RunEntry>>);
 impl RunJournal {
     /// Opens the journal. It may still contain entries of earlier runs.
     ///
-    /// # Errors
-    /// [`JournalError`]; it is `Busy` while a run is in progress.
+    /// Fails with [`JournalError`]; it is `Busy` while a run is in progress.
     pub(crate) fn open(path: &Path) -> Result<Self, JournalError> {
         journal::JournalFile::open(path).map(Mutex::new).map(Self)
     }
 
     /// Records that this process starts to run a scenario.
     ///
-    /// # Errors
-    /// [`JournalError`]. The run must not change anything then.
+    /// Fails with [`JournalError`]. The run must not change anything then.
     pub(crate) fn begin(&self, scenario: &str) -> Result<(), JournalError> {
         let owner = OwnerProcess::this().to_string();
         let scenario = scenario.to_owned();

@@ -11,9 +11,6 @@ enum Part {
 }
 
 /// Checks the syntax of a path.
-///
-/// # Errors
-/// A description of the problem.
 pub(crate) fn check_path(path: &str) -> Result<(), String> {
     parse_path(path).map(drop)
 }

@@ -40,8 +40,7 @@ impl JobWrites {
 
     /// Records an acknowledged write.
     ///
-    /// # Errors
-    /// If its index is not higher than the last one. Raft's indexes only increase.
+    /// Fails if its index is not higher than the last one. Raft's indexes only increase.
     pub(super) fn acknowledge(&mut self, counter: u64, index: u64) -> Result<(), String> {
         let before = self.index;
         self.acked = counter;

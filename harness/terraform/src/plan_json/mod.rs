@@ -39,9 +39,7 @@ const WITHOUT_PLAN: &str = "the output of a test without a plan (is `-verbose` m
 
 /// Reads a file with output of Terraform.
 ///
-/// # Errors
-///
-/// If the file is not output of Terraform, or contains no resources.
+/// Fails if the file is not output of Terraform, or contains no resources.
 pub fn read_plan_json(path: &Path) -> Result<TerraformConfiguration, PlanJsonError> {
     let file = std::fs::File::open(path).map_err(|source| PlanJsonError::Io {
         path: path.to_owned(),
@@ -51,10 +49,6 @@ pub fn read_plan_json(path: &Path) -> Result<TerraformConfiguration, PlanJsonErr
 }
 
 /// Reads output of Terraform from a stream, e.g. a pipe. `path` is its name in messages.
-///
-/// # Errors
-///
-/// The same as [`read_plan_json`].
 pub fn read_stream(
     mut stream: impl Read,
     path: &Path,
@@ -75,10 +69,6 @@ pub fn read_stream(
 }
 
 /// Reads output of Terraform. The path of `source` is its name in messages.
-///
-/// # Errors
-///
-/// The same as [`read_plan_json`].
 pub fn read_text(source: &Arc<Source>) -> Result<TerraformConfiguration, PlanJsonError> {
     let path = source.path.clone();
     let (basis, json) = detect_input(source)?;

@@ -41,9 +41,7 @@ pub enum ReadError {
 
 /// Reads the configuration in `dir` with the given values.
 ///
-/// # Errors
-///
-/// If it is not a configuration, has syntax errors, or lacks values. The error contains all problems.
+/// Fails if it is not a configuration, has syntax errors, or lacks values. The error contains all problems.
 pub fn read(dir: &Path, inputs: &VariableInputs) -> Result<TerraformConfiguration, ReadError> {
     read_nested(dir, inputs, 0)
 }

@@ -272,9 +272,7 @@ fn declared_type(declared: &DeclaredItem<Block>, dir: &Path) -> Result<Type, Eva
 
 /// Returns the value of a variable: the given one or the default, converted to its type.
 ///
-/// # Errors
-///
-/// If it has neither, or the value has the wrong type.
+/// Fails if it has neither, or the value has the wrong type.
 pub(super) fn resolve(
     name: &str,
     declared: &DeclaredItem<Block>,

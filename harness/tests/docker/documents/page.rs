@@ -151,8 +151,7 @@ fn mark_for<T: Clone>(marks: &[(String, T)], command: &str) -> Option<T> {
 
 /// Reads a document.
 ///
-/// # Errors
-/// All unknown marks and blocks without a language, one on each line.
+/// Fails with all unknown marks and blocks without a language, one on each line.
 pub fn read(text: &str) -> Result<Vec<Step>, String> {
     let mut steps = Vec::new();
     let mut problems = String::new();

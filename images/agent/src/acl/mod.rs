@@ -51,8 +51,7 @@ impl Acl {
     /// Returns the permissions of the token with this `secret` at a time. Without a secret, these are
     /// the anonymous ones.
     ///
-    /// # Errors
-    /// If there is no such token, or it has expired.
+    /// Fails if there is no such token, or it has expired.
     pub(crate) fn of(state: &State, secret: &str, now: Nanos) -> Result<Self, UnknownToken> {
         if secret.is_empty() {
             return Ok(Self {

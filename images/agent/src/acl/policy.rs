@@ -87,8 +87,7 @@ pub(crate) struct Policy {
 impl Policy {
     /// Parses the rules of a policy.
     ///
-    /// # Errors
-    /// If the text is not valid HCL, or if Nomad does not support a block, key or value.
+    /// Fails if the text is not valid HCL, or if Nomad does not support a block, key or value.
     pub(crate) fn parse(rules: &str) -> Result<Self, PolicyError> {
         let body: hcl::Body = text::parse_body(rules)
             .map_err(|error| PolicyError(error.to_string()))?

@@ -183,8 +183,7 @@ impl Client {
     /// Loads or creates the node's identity, then registers the node and continues in the background.
     /// Must be called in a Tokio runtime.
     ///
-    /// # Errors
-    /// If `data_dir` cannot be used.
+    /// Fails if `data_dir` cannot be used.
     pub(crate) fn start(
         config: ClientConfig,
         servers: Arc<dyn Servers>,
@@ -308,8 +307,7 @@ impl Client {
 
     /// Restarts tasks of an allocation: one task, all running tasks, or all tasks (`include_ended`).
     ///
-    /// # Errors
-    /// If the allocation or task is not on this node, or the allocation has ended.
+    /// Fails if the allocation or task is not on this node, or the allocation has ended.
     pub(crate) fn restart(
         &self,
         alloc_id: &str,
@@ -325,9 +323,6 @@ impl Client {
 
     /// Sends a signal to one task or all tasks of an allocation. The name may be e.g. `SIGHUP` or
     /// `HUP`. An unknown name means SIGINT.
-    ///
-    /// # Errors
-    /// The same as [`Client::restart`].
     pub(crate) fn signal(
         &self,
         alloc_id: &str,

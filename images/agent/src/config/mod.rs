@@ -123,8 +123,7 @@ pub(crate) struct ConfigError(
 
 /// Reads files and folders (all `*.hcl` and `*.json` in them, by name). Later values have priority.
 ///
-/// # Errors
-/// All problems in the files.
+/// Fails with all problems in the files.
 pub(crate) fn load(paths: &[PathBuf]) -> Result<AgentConfig, ConfigError> {
     let mut problems = Vec::new();
     let mut merged = Block::default();
@@ -229,8 +228,7 @@ impl ClientOptions {
     /// Returns the address for tasks: that of `network_interface`, or the advertised one. All addresses
     /// in 127.0.0.0/8 belong to the loopback interface.
     ///
-    /// # Errors
-    /// If the interface does not exist, or has no IPv4 address.
+    /// Fails if the interface does not exist, or has no IPv4 address.
     pub(crate) fn task_ip(&self, advertised: SocketAddr) -> Result<Ipv4Addr, ConfigError> {
         let found = match &self.network_interface {
             Some(name) if name != "lo" || !advertised.ip().is_loopback() => {

@@ -129,8 +129,7 @@ impl Drop for Process {
 impl Process {
     /// Starts a task.
     ///
-    /// # Errors
-    /// If the program is missing or cannot be executed, or its logs cannot be written.
+    /// Fails if the program is missing or cannot be executed, or its logs cannot be written.
     pub(crate) fn start(config: &TaskConfig) -> Result<Self, StartError> {
         // Search the program here, not in the kernel: under user-mode emulation, starting a missing
         // program may seem to succeed.

@@ -44,8 +44,7 @@ impl std::fmt::Debug for Keyring {
 impl Keyring {
     /// Returns a keyring with one key, which is not stored.
     ///
-    /// # Errors
-    /// If the key does not have 16, 24 or 32 bytes.
+    /// Fails if the key does not have 16, 24 or 32 bytes.
     pub(crate) fn of(key: &[u8]) -> Result<Self, KeyError> {
         Ok(Self {
             keys: vec![(key.to_vec(), Seal::new(key)?)],
@@ -56,8 +55,7 @@ impl Keyring {
     /// Opens the keyring in `file`. If it does not exist, it is created with the key of the
     /// configuration.
     ///
-    /// # Errors
-    /// If the file or a key in it is not valid.
+    /// Fails if the file or a key in it is not valid.
     pub(crate) fn open(file: &Path, configured: &[u8]) -> Result<Self, KeyringError> {
         let fresh = Self::of(configured)?;
         let refused = |problem: String| KeyringError::File {
@@ -121,8 +119,7 @@ impl Keyring {
     /// Performs `list`, `install`, `use` or `remove` with a key in base64. The errors are those of
     /// Serf.
     ///
-    /// # Errors
-    /// If the key is not valid or missing, or if the primary key would be removed.
+    /// Fails if the key is not valid or missing, or if the primary key would be removed.
     pub(crate) fn order(&mut self, verb: &str, key: &str) -> Result<Vec<String>, String> {
         if verb != "list" {
             let key = STANDARD.decode(key).map_err(|e| e.to_string())?;

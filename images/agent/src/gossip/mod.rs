@@ -89,8 +89,7 @@ pub(crate) struct Gossip {
 impl Gossip {
     /// Starts listening, and joins the other servers.
     ///
-    /// # Errors
-    /// If the address is in use, or does not belong to this machine.
+    /// Fails if the address is in use, or does not belong to this machine.
     pub(crate) async fn start(settings: GossipSettings) -> Result<Self, GossipError> {
         let address = settings.bind;
         let failed = |source| GossipError::Bind { address, source };

@@ -38,8 +38,7 @@ impl std::fmt::Debug for Seal {
 impl Seal {
     /// Creates a cipher with this key.
     ///
-    /// # Errors
-    /// If it does not have 16, 24 or 32 bytes.
+    /// Fails if it does not have 16, 24 or 32 bytes.
     pub(crate) fn new(key: &[u8]) -> Result<Self, KeyError> {
         let wrong = |_| KeyError(key.len());
         let cipher = match key.len() {

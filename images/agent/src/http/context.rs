@@ -52,8 +52,7 @@ pub(crate) trait Forward: Send + Sync + 'static {
     /// Sends `request` (path and query under `/v1` or `/client`), and returns the response while its
     /// body is still streaming. There is no time limit, because blocking queries take minutes.
     ///
-    /// # Errors
-    /// If the server could not be reached, or closed the connection before the head of the response.
+    /// Fails if the server could not be reached, or closed the connection before the head of the response.
     async fn forward(
         &self,
         to: SocketAddr,

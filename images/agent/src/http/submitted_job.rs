@@ -42,8 +42,7 @@ pub(super) fn is_empty(value: &Value) -> bool {
 
 /// Reads a job, and adds default values.
 ///
-/// # Errors
-/// 400 if it is not a job, 501 if it needs something that is not simulated.
+/// Fails with 400 if it is not a job, 501 if it needs something that is not simulated.
 pub(crate) fn read(given: Option<Value>) -> Result<Job, ApiError> {
     let (job, problems) = read_with_problems(given)?;
     if problems.is_empty() {
@@ -54,9 +53,6 @@ pub(crate) fn read(given: Option<Value>) -> Result<Job, ApiError> {
 
 /// Like [`read`], but also returns all problems of a job with an unknown type. Its other problems are
 /// found as if it were a service.
-///
-/// # Errors
-/// As [`read`].
 pub(crate) fn read_with_problems(given: Option<Value>) -> Result<(Job, Vec<String>), ApiError> {
     let mut given = match given {
         None | Some(Value::Null) => return Err(ApiError::bad("Job must be specified")),

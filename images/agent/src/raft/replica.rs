@@ -94,8 +94,7 @@ impl Replica {
     /// Opens the store, and joins the cluster of the stored configuration, if there is one. `members`
     /// are the members of gossip, which are needed for names.
     ///
-    /// # Errors
-    /// If the store is not usable or inconsistent.
+    /// Fails if the store is not usable or inconsistent.
     pub(crate) async fn start(
         settings: RaftSettings,
         pool: Pool,
@@ -151,8 +150,7 @@ impl Replica {
     /// Forms a new cluster with these servers. None of them may belong to a cluster yet. Several
     /// servers can do this at the same time with the same list.
     ///
-    /// # Errors
-    /// If this server belongs to a cluster now, or if its storage fails.
+    /// Fails if this server belongs to a cluster now, or if its storage fails.
     pub(crate) async fn bootstrap(
         &self,
         servers: &BTreeMap<Uuid, SocketAddr>,

@@ -149,8 +149,7 @@ impl Reverse {
 
     /// Sends a request to a client, and returns the response while its body is still streaming.
     ///
-    /// # Errors
-    /// If the client has no connection to this server, or does not answer.
+    /// Fails if the client has no connection to this server, or does not answer.
     pub(crate) async fn ask(
         &self,
         node_id: &str,

@@ -12,8 +12,7 @@ const RANDOM_TRIES: usize = 20;
 
 /// Assigns the ports of a group on a node.
 ///
-/// # Errors
-/// With the exhausted resource, in Nomad's words.
+/// Fails with the exhausted resource, in Nomad's words.
 pub(super) fn assign<'a>(
     group: &TaskGroup,
     node: &Node,

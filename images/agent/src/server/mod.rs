@@ -71,8 +71,7 @@ pub(crate) struct Server {
 impl Server {
     /// Starts a server.
     ///
-    /// # Errors
-    /// If a port is in use, or if its files cannot be used.
+    /// Fails if a port is in use, or if its files cannot be used.
     pub(crate) async fn start(
         config: &AgentConfig,
         options: &ServerOptions,

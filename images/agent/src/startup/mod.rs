@@ -138,9 +138,6 @@ const CHECKS: &[(&str, Version, Check)] = &[
 pub(crate) struct CannotStart(Vec<String>);
 
 /// Creates the agent's folders, and checks the other requirements.
-///
-/// # Errors
-/// All problems.
 pub(crate) fn prepare(config: &AgentConfig) -> Result<(), CannotStart> {
     let followed = version::followed();
     let enabled = |role: &str| match role {

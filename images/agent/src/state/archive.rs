@@ -67,8 +67,7 @@ impl ArchiveMeta {
 
 /// Packs a snapshot.
 ///
-/// # Errors
-/// If writing to memory fails, which does not happen in practice.
+/// Fails if writing to memory fails, which does not happen in practice.
 pub(crate) fn pack(state: &State, mut meta: ArchiveMeta) -> std::io::Result<Vec<u8>> {
     let mut data = FORMAT.to_vec();
     serde_json::to_writer(&mut data, state)?;
@@ -93,8 +92,7 @@ pub(crate) fn pack(state: &State, mut meta: ArchiveMeta) -> std::io::Result<Vec<
 
 /// Unpacks a snapshot, and checks its checksums.
 ///
-/// # Errors
-/// If it is not a snapshot, is damaged, or was not created by this simulator.
+/// Fails if it is not a snapshot, is damaged, or was not created by this simulator.
 pub(crate) fn unpack(archive: &[u8]) -> Result<State, ArchiveError> {
     let files = files(archive).map_err(|e| ArchiveError(e.to_string()))?;
     let file = |name: &str| {
@@ -130,8 +128,7 @@ pub(crate) fn wrap(archive: &[u8]) -> String {
 
 /// Returns the state in an archive that [`wrap`] encoded.
 ///
-/// # Errors
-/// If the text is not valid, and those of [`unpack`].
+/// Fails if the text is not valid, and those of [`unpack`].
 pub(crate) fn unwrap(archive: &str) -> Result<State, ArchiveError> {
     let archive = STANDARD.decode(archive);
     unpack(&archive.map_err(|e| ArchiveError(e.to_string()))?)

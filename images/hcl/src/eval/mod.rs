@@ -53,9 +53,7 @@ impl From<SyntaxError> for EvalError {
 pub trait Names {
     /// Returns the value of `root.first.second`, and how many of `first` and `second` were used.
     ///
-    /// # Errors
-    ///
-    /// If the module does not declare the name, or its value has an error.
+    /// Fails if the module does not declare the name, or its value has an error.
     fn resolve(
         &self,
         root: &str,
@@ -66,10 +64,6 @@ pub trait Names {
 
     /// Like [`Names::resolve`], but without copying stored values, because most expressions only use a
     /// part of them.
-    ///
-    /// # Errors
-    ///
-    /// Those of [`Names::resolve`].
     fn find(
         &self,
         root: &str,
@@ -129,10 +123,6 @@ pub trait Names {
     fn note_file(&self, path: &Path);
 
     /// Checks whether functions may read files.
-    ///
-    /// # Errors
-    ///
-    /// Why they may not.
     fn reads_files(&self) -> Result<(), String> {
         Ok(())
     }
@@ -261,9 +251,7 @@ pub type Evaluated = Result<Value, EvalError>;
 
 /// Evaluates an expression.
 ///
-/// # Errors
-///
-/// Errors that Terraform reports, too: undeclared names, and types that do not match.
+/// Fails with errors that Terraform reports, too: undeclared names, and types that do not match.
 pub fn eval(expr: &Expression, origin: &Origin, scope: &Scope<'_>) -> Evaluated {
     let site = || origin.site(expr.span());
     match expr {
@@ -387,10 +375,6 @@ fn read_number(
 }
 
 /// Evaluates a part of a file that was parsed separately.
-///
-/// # Errors
-///
-/// Those of [`eval`].
 pub(crate) fn eval_code(code: &Code, scope: &Scope<'_>) -> Evaluated {
     eval(&code.expr, &code.origin, scope)
 }

@@ -231,9 +231,7 @@ pub fn reads_files(name: &str) -> bool {
 
 /// Calls a function.
 ///
-/// # Errors
-///
-/// If the language does not have the function, or if it would refuse the arguments.
+/// Fails if the language does not have the function, or if it would refuse the arguments.
 pub(super) fn call(
     name: &str,
     mut values: Vec<Value>,

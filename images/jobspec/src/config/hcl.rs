@@ -103,8 +103,7 @@ pub struct SyntaxError {
 
 /// Parses a file.
 ///
-/// # Errors
-/// If the text is not valid HCL 1.
+/// Fails if the text is not valid HCL 1.
 pub fn parse(text: &str) -> Result<Block, SyntaxError> {
     let tokens = Tokens::new(text);
     Parser { tokens, depth: 0 }.items(Token::End)

@@ -16,9 +16,7 @@ use super::{JobspecError, dynamic};
 /// Sets the given values as defaults of their variables, and replaces functions that read files with
 /// their results. A text without either is returned unchanged.
 ///
-/// # Errors
-/// If the syntax, a variable, or a function that reads files is wrong. The cluster checks everything
-/// else.
+/// Fails if the syntax, a variable, or a function that reads files is wrong. The cluster checks everything else.
 pub fn complete(source: &str, values: &Values) -> Result<String, Vec<JobspecError>> {
     let source = rehearse_hcl::without_mark(source);
     let mut body = text::parse_job(source).map_err(|error| vec![error.into()])?;

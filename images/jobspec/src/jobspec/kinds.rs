@@ -27,9 +27,6 @@ const EXPECTED: &str =
 
 impl VariableType {
     /// Parses `type = ...`. Before Nomad 2.1.0, all types must be `exact`: without `any` and `optional(...)`.
-    ///
-    /// # Errors
-    /// If it is anything else.
     pub(super) fn from_expression(expression: &Expression, exact: bool) -> Result<Self, String> {
         let refused = || {
             let text = expression.to_string();
@@ -110,8 +107,7 @@ impl VariableType {
     /// Converts a text from the command line or the environment. For strings and numbers, the text is
     /// the value. Otherwise it is parsed as HCL.
     ///
-    /// # Errors
-    /// If it is not valid HCL, or has another type.
+    /// Fails if it is not valid HCL, or has another type.
     pub(super) fn parse_value(&self, text: &str) -> Result<Value, String> {
         if matches!(self, Self::Text | Self::Number) {
             return self.convert(text.into());
@@ -123,8 +119,7 @@ impl VariableType {
 
     /// Converts a value like HCL.
     ///
-    /// # Errors
-    /// If HCL does not support the conversion.
+    /// Fails if HCL does not support the conversion.
     pub(super) fn convert(&self, value: Value) -> Result<Value, String> {
         let each = |list: Vec<Value>, kind: &Self| -> Result<Vec<Value>, String> {
             list.into_iter()

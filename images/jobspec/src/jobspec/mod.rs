@@ -110,16 +110,12 @@ impl From<text::SyntaxError> for JobspecError {
 
 /// Parses a job file. Call [`canonicalize`] to add Nomad's defaults.
 ///
-/// # Errors
-/// All errors, in the order of the file.
+/// Fails with all errors, in the order of the file.
 pub fn parse(source: &str, variables: &BTreeMap<String, String>) -> Result<Job, Vec<JobspecError>> {
     parse_as_written(source, variables).map(|(job, _)| job)
 }
 
 /// Parses a job file, and also returns what it omits.
-///
-/// # Errors
-/// The same as [`parse`].
 pub fn parse_as_written(
     source: &str,
     variables: &BTreeMap<String, String>,

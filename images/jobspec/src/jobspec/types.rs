@@ -62,8 +62,7 @@ impl Type {
 
     /// Checks whether HCL can convert a value to this type.
     ///
-    /// # Errors
-    /// With the expected type, and the actual value.
+    /// Fails with the expected type, and the actual value.
     pub(super) fn check(self, value: &Value) -> Result<(), String> {
         match self {
             Self::Any | Self::CheckedElsewhere => Ok(()),

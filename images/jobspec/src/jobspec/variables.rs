@@ -66,9 +66,6 @@ impl ValuesFile {
     }
 
     /// Parses the text of a file with lines `name = value`, or with an object in JSON.
-    ///
-    /// # Errors
-    /// All errors in it.
     pub fn read(name: &str, text: &str) -> Result<Self, Vec<JobspecError>> {
         let text = rehearse_hcl::without_mark(text);
         if rehearse_hcl::text::is_json(text) {

@@ -124,8 +124,7 @@ pub fn reads_file(template: &Template) -> bool {
 
 /// Renders a template with the variables in `env`.
 ///
-/// # Errors
-/// If the template or its data is invalid.
+/// Fails if the template or its data is invalid.
 pub fn render(
     template: &Template,
     env: &dyn Fn(&str) -> Option<String>,
@@ -150,8 +149,7 @@ pub fn render(
 
 /// Finds the calls in a template that request data from Consul, Vault or the servers.
 ///
-/// # Errors
-/// If the template is invalid.
+/// Fails if the template is invalid.
 pub fn survey(
     template: &Template,
     env: &dyn Fn(&str) -> Option<String>,
@@ -171,8 +169,7 @@ pub fn survey(
 /// Returns the variables of a rendered `env` template. Its lines have the form `NAME=value`, with
 /// optional quotes around the value. Lines that begin with `#` are comments.
 ///
-/// # Errors
-/// If a line has another form.
+/// Fails if a line has another form.
 pub fn variables(text: &str) -> Result<Vec<(String, String)>, String> {
     let lines = text.lines().map(str::trim);
     let lines = lines.filter(|line| !line.is_empty() && !line.starts_with('#'));

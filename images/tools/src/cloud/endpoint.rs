@@ -42,9 +42,6 @@ pub struct Endpoint {
 impl Endpoint {
     /// Listens on a free port. It first refuses all requests. After [`Self::answer`], it returns machines with these
     /// addresses.
-    ///
-    /// # Errors
-    /// Those of the operating system.
     pub async fn start(addresses: &[Ipv4Addr]) -> Result<Self, ListenerError> {
         let any = SocketAddr::new(Ipv4Addr::LOCALHOST.into(), 0);
         let listener = Listener::bind(any, Kind::Http, None).await?;

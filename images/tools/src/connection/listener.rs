@@ -73,8 +73,7 @@ pub struct Listener {
 impl Listener {
     /// Binds `address`. The settings in `tls` decide whether this `kind` uses TLS.
     ///
-    /// # Errors
-    /// If the address is in use, or does not belong to this machine.
+    /// Fails if the address is in use, or does not belong to this machine.
     pub async fn bind(
         address: SocketAddr,
         kind: Kind,
@@ -94,9 +93,6 @@ impl Listener {
     }
 
     /// Returns the bound address. If the port was 0, it contains the port that the system has chosen.
-    ///
-    /// # Errors
-    /// Those of the operating system.
     pub fn address(&self) -> std::io::Result<SocketAddr> {
         self.tcp.local_addr()
     }

@@ -76,9 +76,7 @@ impl Pool {
     /// Sends a request, and returns the head of its reply while the body is still streaming. Only
     /// connecting has a time limit, because blocking queries take minutes.
     ///
-    /// # Errors
-    /// [`RpcError::Connect`] if nothing was sent, [`RpcError::Broken`] if the request may have been
-    /// sent.
+    /// Fails with [`RpcError::Connect`] if nothing was sent, [`RpcError::Broken`] if the request may have been sent.
     pub async fn call(
         &self,
         to: SocketAddr,
@@ -188,8 +186,7 @@ impl Pool {
 
     /// Returns a new connection that is not part of the pool.
     ///
-    /// # Errors
-    /// If connecting fails or takes too long.
+    /// Fails if connecting fails or takes too long.
     pub async fn stream(&self, to: SocketAddr) -> Result<Stream, RpcError> {
         let opened = tokio::time::timeout(CONNECT_TIMEOUT, self.open(to)).await;
         let opened = opened.unwrap_or_else(|_elapsed| Err("i/o timeout".to_owned()));

@@ -103,8 +103,7 @@ pub struct Tls {
 impl Tls {
     /// Reads the files.
     ///
-    /// # Errors
-    /// If a file is missing or not valid, or if Nomad does not support its key (Ed25519).
+    /// Fails if a file is missing or not valid, or if Nomad does not support its key (Ed25519).
     pub fn load(settings: TlsSettings) -> Result<Self, TlsError> {
         let roots = Arc::new(read_roots(&settings.ca_file)?);
         let current = RwLock::new(Arc::new(Material::read(&settings, roots)?));
@@ -113,9 +112,6 @@ impl Tls {
 
     /// Reads the files again. New connections then use the new certificates. After an error, the old
     /// ones are still used.
-    ///
-    /// # Errors
-    /// Those of [`Tls::load`].
     pub fn reload(&self) -> Result<(), TlsError> {
         let mut roots = Arc::new(read_roots(&self.settings.ca_file)?);
         if plant::is(Plant::AuthorityNotReloaded) {

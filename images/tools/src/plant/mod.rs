@@ -27,8 +27,7 @@ static PLANTED: OnceLock<Plant> = OnceLock::new();
 impl Plant {
     /// Returns the defect with a name.
     ///
-    /// # Errors
-    /// If there is none. The error contains the known names.
+    /// Fails if there is none. The error contains the known names.
     pub fn named(name: &str) -> Result<Self, UnknownPlant> {
         let known = TABLE.iter().find(|row| row.name == name);
         known.map(|row| row.plant).ok_or_else(|| UnknownPlant {

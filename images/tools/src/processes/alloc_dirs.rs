@@ -24,9 +24,6 @@ pub fn short_alloc_dir(data_dir: &Path) -> Option<PathBuf> {
 }
 
 /// Like [`short_alloc_dir`], and creates it for a client that has no allocation directory yet.
-///
-/// # Errors
-/// If the system refuses it.
 pub fn ensure_short_alloc_dir(run: &Path, data_dir: &Path) -> io::Result<Option<PathBuf>> {
     let link = data_dir.join("alloc");
     if let Some(directory) = own_target(&link) {
@@ -56,9 +53,6 @@ pub fn ensure_short_alloc_dir(run: &Path, data_dir: &Path) -> io::Result<Option<
 }
 
 /// Removes the short directories of a run whose agents have ended.
-///
-/// # Errors
-/// If the system refuses it.
 pub fn remove_short_alloc_dirs(run: &Path) -> io::Result<()> {
     let records = fs::read_dir(run.join(RECORDS)).into_iter().flatten();
     for record in records {

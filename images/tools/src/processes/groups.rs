@@ -54,9 +54,6 @@ pub(super) fn groups_for_tasks(agent: &Path) -> Vec<PathBuf> {
 }
 
 /// Creates a group whose own groups can have everything that its parent has.
-///
-/// # Errors
-/// If the system refuses it.
 pub fn make_group(group: &Path) -> io::Result<()> {
     fs::create_dir_all(group)?;
     let parent = group.parent().unwrap_or(group);
@@ -82,9 +79,6 @@ pub fn make_group(group: &Path) -> io::Result<()> {
 }
 
 /// Removes the control groups of a run that has ended.
-///
-/// # Errors
-/// If the system refuses it.
 pub fn remove_groups(run: &Path) -> io::Result<()> {
     let folders = group_folders(run);
     folders.iter().try_for_each(|folder| remove_group(folder))

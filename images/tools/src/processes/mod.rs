@@ -113,8 +113,7 @@ impl AgentProcess {
 
     /// Sends a signal to the agent's main process.
     ///
-    /// # Errors
-    /// If the system refuses it. It is not an error if the agent has ended.
+    /// Fails if the system refuses it. It is not an error if the agent has ended.
     pub fn signal(&self, signal: Signal) -> io::Result<()> {
         match self.agent() {
             Some(agent) => send(agent, signal),
@@ -123,9 +122,6 @@ impl AgentProcess {
     }
 
     /// Freezes the agent with all processes that it has started, or lets them continue.
-    ///
-    /// # Errors
-    /// If the system refuses it.
     pub fn freeze(&self, frozen: bool) -> io::Result<()> {
         let Some(agent) = self.agent() else {
             return Ok(());
@@ -155,9 +151,6 @@ impl AgentProcess {
     }
 
     /// Ends the agent with all processes that it has started, and waits for their end.
-    ///
-    /// # Errors
-    /// If the system refuses it.
     pub fn end(&self) -> io::Result<()> {
         self.signal(Signal::SIGKILL)?;
         self.wait();

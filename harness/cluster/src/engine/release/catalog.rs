@@ -122,8 +122,7 @@ pub fn is_known(version: &Version) -> bool {
 
 /// Checks that a release can exist.
 ///
-/// # Errors
-/// [`Unavailable`], with the versions that exist, if it is known not to exist.
+/// Fails with [`Unavailable`], with the versions that exist, if it is known not to exist.
 pub fn available(version: &Version, arch: Arch) -> Result<(), Unavailable> {
     check_version(version)?;
     check_withdrawn(version)?;

@@ -81,8 +81,7 @@ impl ReleaseSource {
 
     /// Checks that a server answers at the base address, within the connect timeout.
     ///
-    /// # Errors
-    /// [`ReleaseError::Download`] if there is no answer, or the server refuses or reports an internal error.
+    /// Fails with [`ReleaseError::Download`] if there is no answer, or the server refuses or reports an internal error.
     pub(crate) async fn reachable(&self) -> Result<(), ReleaseError> {
         let fetcher = ReleaseClient::new(self.connect_timeout, self.connect_timeout)?;
         let mut url = format!("{}/nomad/", self.base());
@@ -106,8 +105,7 @@ impl ReleaseSource {
     ///
     /// If the future is dropped, the download stops. The next call continues it.
     ///
-    /// # Errors
-    /// [`ReleaseError`], which has a [hint](ReleaseError::hint).
+    /// Fails with [`ReleaseError`], which has a [hint](ReleaseError::hint).
     pub(crate) async fn fetch(
         &self,
         version: &Version,

@@ -132,8 +132,7 @@ impl ReleaseKey {
     ///
     /// `pinned` is the full fingerprint in upper-case hexadecimal, `now` seconds since 1970.
     ///
-    /// # Errors
-    /// If it contains no key, only other keys, or an expired or revoked copy.
+    /// Fails if it contains no key, only other keys, or an expired or revoked copy.
     pub fn read(file: &[u8], pinned: &str, now: u32) -> Result<Self, SignatureError> {
         let keys = parse_keys(file)?;
         let seen: Vec<String> = keys.iter().map(hex).collect();
@@ -155,9 +154,8 @@ impl ReleaseKey {
 
     /// Checks a detached signature of `data`.
     ///
-    /// # Errors
-    /// If the signature was not made by the trusted key or by one of its signing subkeys, or if the
-    /// data were changed.
+    /// Fails if the signature was not made by the trusted key or by one of its signing subkeys, or if the data were
+    /// changed.
     pub fn verify(&self, data: &[u8], signature: &[u8]) -> Result<(), SignatureError> {
         let signature = parse_signature(signature)?;
         let hash = signature.hash_alg();

@@ -40,8 +40,7 @@ impl ClusterRequest {
     /// The start is cancelled when `interrupt` completes. Pass a future that waits for signals, or one that never
     /// completes.
     ///
-    /// # Errors
-    /// [`UpError`]. The cluster is then removed, except with [`ClusterRequest::keep`].
+    /// Fails with [`UpError`]. The cluster is then removed, except with [`ClusterRequest::keep`].
     pub async fn start(
         &self,
         environment: &Environment,

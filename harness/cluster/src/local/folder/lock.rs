@@ -11,9 +11,8 @@ use super::{ClusterFolderError, StateRoot, private_folder};
 impl StateRoot {
     /// Locks the name of a cluster, until the value is dropped or the process ends.
     ///
-    /// # Errors
-    /// [`ClusterFolderError::Busy`] if another process has the lock; [`ClusterFolderError::Absent`] if the name is
-    /// invalid. `""` and `..` would be folders with the keys of other clusters.
+    /// Fails with [`ClusterFolderError::Busy`] if another process has the lock; [`ClusterFolderError::Absent`] if the
+    /// name is invalid. `""` and `..` would be folders with the keys of other clusters.
     pub fn lock(&self, name: &str) -> Result<ClusterLock, ClusterFolderError> {
         if name.is_empty() || name.starts_with('.') || name.contains('/') {
             return Err(ClusterFolderError::Absent {

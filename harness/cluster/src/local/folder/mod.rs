@@ -81,8 +81,7 @@ impl StateRoot {
 
     /// Returns the folders of all clusters, sorted by name.
     ///
-    /// # Errors
-    /// If the folder cannot be read. If it does not exist, there are no clusters.
+    /// Fails if the folder cannot be read. If it does not exist, there are no clusters.
     pub fn clusters(&self) -> Result<Vec<ClusterFolder>, ClusterFolderError> {
         let entries = match fs::read_dir(&self.0) {
             Ok(entries) => entries,
@@ -130,8 +129,7 @@ impl ClusterFolder {
 
     /// Reads the description of the cluster.
     ///
-    /// # Errors
-    /// [`ClusterFolderError::Absent`] if there is no such folder or description.
+    /// Fails with [`ClusterFolderError::Absent`] if there is no such folder or description.
     pub fn read(&self) -> Result<ClusterRecord, ClusterFolderError> {
         let path = self.path.join("cluster.json");
         let text = match fs::read_to_string(&path) {
@@ -313,9 +311,6 @@ impl ClusterFolder {
     }
 
     /// Writes the description of the cluster, completely or not at all.
-    ///
-    /// # Errors
-    /// If the disk refuses it.
     pub(crate) fn write(&self, record: &ClusterRecord) -> Result<(), ClusterFolderError> {
         private_folder(&self.path)?;
         let text = serde_json::to_string_pretty(record).expect("a record is plain data");
@@ -324,17 +319,11 @@ impl ClusterFolder {
     }
 
     /// Writes the results of the user data from which the cluster was created. They can contain secrets.
-    ///
-    /// # Errors
-    /// If the disk refuses it.
     pub fn write_boot_results(&self, text: &str) -> Result<(), ClusterFolderError> {
         private_file(&self.path.join(BOOT_RESULTS_FILE), text)
     }
 
     /// Reads the results of the user data from which the cluster was created.
-    ///
-    /// # Errors
-    /// If there are none.
     pub fn read_boot_results(&self) -> Result<String, ClusterFolderError> {
         self.read_text(&self.path.join(BOOT_RESULTS_FILE))
     }
@@ -354,9 +343,6 @@ impl ClusterFolder {
     }
 
     /// Removes the folder. It is not an error if it does not exist.
-    ///
-    /// # Errors
-    /// If the disk refuses it.
     pub(crate) fn remove(&self) -> Result<(), ClusterFolderError> {
         process::remove_folder(&self.path).map_err(disk("remove", &self.path))
     }

@@ -33,9 +33,6 @@ impl ClusterFolder {
     }
 
     /// Writes the secrets that exist before the agents start.
-    ///
-    /// # Errors
-    /// If the disk refuses it.
     pub(crate) fn write_secrets(
         &self,
         region: &str,
@@ -63,42 +60,27 @@ impl ClusterFolder {
     }
 
     /// Writes the licence.
-    ///
-    /// # Errors
-    /// If the disk refuses it.
     pub(crate) fn write_license(&self, text: &str) -> Result<(), ClusterFolderError> {
         private_file(&self.path.join(LICENSE_FILE), text)
     }
 
     /// Reads the licence; `None` if the cluster has none.
-    ///
-    /// # Errors
-    /// If the disk refuses it.
     pub(crate) fn read_license(&self) -> Result<Option<String>, ClusterFolderError> {
         let path = self.path.join(LICENSE_FILE);
         path.exists().then(|| self.read_text(&path)).transpose()
     }
 
     /// Writes the gossip key.
-    ///
-    /// # Errors
-    /// If the disk refuses it.
     pub(crate) fn write_gossip_key(&self, key: &str) -> Result<(), ClusterFolderError> {
         private_file(&self.path.join("gossip.key"), key)
     }
 
     /// Reads the gossip key.
-    ///
-    /// # Errors
-    /// If there is none.
     pub(crate) fn read_gossip_key(&self) -> Result<String, ClusterFolderError> {
         self.read_text(&self.path.join("gossip.key"))
     }
 
     /// Reads the authority with its key.
-    ///
-    /// # Errors
-    /// If a file is missing.
     pub(crate) fn read_authority(&self) -> Result<CertificateAndKey, ClusterFolderError> {
         let tls = self.tls_folder();
         Ok(CertificateAndKey {
@@ -108,17 +90,11 @@ impl ClusterFolder {
     }
 
     /// Writes the management token.
-    ///
-    /// # Errors
-    /// If the disk refuses it.
     pub(crate) fn write_token(&self, token: &Token) -> Result<(), ClusterFolderError> {
         private_file(&self.token_file(), token.secret())
     }
 
     /// Reads the management token.
-    ///
-    /// # Errors
-    /// If there is none.
     pub(crate) fn read_token(&self) -> Result<Token, ClusterFolderError> {
         self.read_text(&self.token_file()).map(Token::new)
     }
@@ -130,9 +106,6 @@ impl ClusterFolder {
 
     /// Reads the certificates that a client needs: the authority's, and the command line's with its
     /// key.
-    ///
-    /// # Errors
-    /// If a file is missing.
     pub fn read_cli(
         &self,
         region: &str,

@@ -84,8 +84,7 @@ pub struct SweepResult {
 /// Removes all garbage: incomplete clusters whose process is gone, helpers of killed processes, and
 /// folders without a cluster. If a run cannot be removed, the others are still removed.
 ///
-/// # Errors
-/// [`SweepError`] if it cannot be found out what is garbage. The next sweep tries again.
+/// Fails with [`SweepError`] if it cannot be found out what is garbage. The next sweep tries again.
 pub async fn sweep(docker: &dyn AgentRuntime, root: &StateRoot) -> Result<SweepResult, SweepError> {
     let mut sweep = SweepResult::default();
     let mut failed = Vec::new();

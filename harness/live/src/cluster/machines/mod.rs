@@ -159,9 +159,6 @@ impl LiveMachines {
     }
 
     /// Returns all machines that still exist, by their IDs.
-    ///
-    /// # Errors
-    /// The error of AWS.
     pub(crate) async fn look(&self) -> Result<BTreeMap<String, Ec2Instance>, AwsError> {
         instances(&self.attachment, &self.script_runner.aws).await
     }
@@ -383,8 +380,7 @@ impl LiveMachines {
     /// Undoes one entry of the journal. A drain must be undone by the fault `drain`, which uses Nomad's
     /// API.
     ///
-    /// # Errors
-    /// [`MachineError`]. The entry is kept.
+    /// Fails with [`MachineError`]. The entry is kept.
     pub async fn undo(&self, entry: &MachineJournalEntry) -> Result<(), MachineError> {
         let agent = entry.agent.clone();
         match &entry.done {

@@ -62,9 +62,7 @@ const REPLACED: &[&str] = &[
 /// Returns the agents of a configuration. Its groups must have been expanded with
 /// [`AwsCluster::count_out`]. `source` is its name in reports.
 ///
-/// # Errors
-///
-/// If an agent's configuration is not completely known, or the agents would not use the usual ports.
+/// Fails if an agent's configuration is not completely known, or the agents would not use the usual ports.
 pub fn adopt(
     configuration: &TerraformConfiguration,
     cluster: &AwsCluster,

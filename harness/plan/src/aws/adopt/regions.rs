@@ -23,9 +23,7 @@ impl AwsCluster {
     /// authoritative one, or the one with the most servers. Of separate clusters in it, keeps the first.
     /// Returns a message about it.
     ///
-    /// # Errors
-    ///
-    /// If there is no such region.
+    /// Fails if there is no such region.
     pub fn keep_region(&mut self, wanted: Option<&str>) -> Result<Option<String>, String> {
         let notes = [self.keep_one_region(wanted)?, self.keep_first_cluster()];
         Ok(notes.into_iter().flatten().reduce(|a, b| a + "; " + &b))

@@ -35,8 +35,7 @@ pub(crate) enum NamedImage {
 impl AwsCluster {
     /// Takes pairs of an image's ID and a public system or a Packer template. `dir` is the configuration's folder.
     ///
-    /// # Errors
-    /// A message, if a template cannot be used, or if no machine and no template has such an image.
+    /// Fails if a template cannot be used, or if no machine and no template has such an image.
     pub fn name_images(&mut self, names: &[(String, String)], dir: &Path) -> Result<(), String> {
         if names.is_empty() {
             return Ok(());

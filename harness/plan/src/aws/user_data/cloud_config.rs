@@ -165,9 +165,7 @@ const BUILT_IN_USERS: &[&str] = &[
 
 /// Parses a `#cloud-config`.
 ///
-/// # Errors
-///
-/// With the reason and the line, if it is not YAML or not a map.
+/// Fails with the reason and the line, if it is not YAML or not a map.
 pub(crate) fn read(text: &str) -> Result<CloudConfig, String> {
     let mut config = CloudConfig::default();
     let document = yaml::read(text).map_err(|error| error.to_string())?;

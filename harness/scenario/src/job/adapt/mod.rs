@@ -174,8 +174,7 @@ pub struct ParsedJob {
 /// Parses a job's file for simulated agents. Parts that they ignore are removed, and reported by
 /// [`ParsedJob::fitted`].
 ///
-/// # Errors
-/// All errors for which Nomad itself would refuse the file.
+/// Fails with all errors for which Nomad itself would refuse the file.
 pub fn read(source: &str, values: &Values) -> Result<ParsedJob, Vec<JobspecError>> {
     let content = Content::parse(rehearse_hcl::without_mark(source), values);
     Arc::new(content.map_err(|error| vec![error])?).for_simulator(Changes::default())

@@ -36,8 +36,7 @@ const NEEDS_KEYS: [&str; 6] = [
 /// Parses a script. `file` is its name in messages, `folder` is where its job files are searched (`None` for
 /// a built-in script), and `given` contains the values of its variables.
 ///
-/// # Errors
-/// [`ScriptError`] with all problems.
+/// Fails with [`ScriptError`] with all problems.
 pub fn read(
     file: &str,
     text: &str,

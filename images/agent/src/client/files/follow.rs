@@ -130,8 +130,7 @@ pub(crate) enum Source {
 /// Starts streaming in the background, until the receiver is dropped. `limit` is the maximum number of
 /// bytes. With `wait_for_more`, it waits for more data at the end.
 ///
-/// # Errors
-/// If the task has no logs.
+/// Fails if the task has no logs.
 pub(crate) fn follow(
     source: Source,
     offset: u64,

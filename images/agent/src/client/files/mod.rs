@@ -79,8 +79,7 @@ pub(crate) struct FileInfo {
 
 /// Finds a path in an allocation's directory. Links must not lead out of it.
 ///
-/// # Errors
-/// If the path is outside of the directory, or in a task's `secrets`.
+/// Fails if the path is outside of the directory, or in a task's `secrets`.
 pub(crate) fn locate(root: &Path, path: &str) -> Result<PathBuf, FileError> {
     let mut clean = PathBuf::new();
     for part in Path::new(path).components() {
@@ -108,8 +107,7 @@ pub(crate) fn locate(root: &Path, path: &str) -> Result<PathBuf, FileError> {
 
 /// Lists a directory, sorted by name.
 ///
-/// # Errors
-/// If it does not exist, or is not allowed.
+/// Fails if it does not exist, or is not allowed.
 pub(crate) fn list(root: &Path, path: &str) -> Result<Vec<FileInfo>, FileError> {
     let dir = locate(root, path)?;
     let refused = |error: io::Error| FileError::system("open", path, &error);
@@ -126,9 +124,6 @@ pub(crate) fn list(root: &Path, path: &str) -> Result<Vec<FileInfo>, FileError> 
 }
 
 /// Returns information about a file or directory.
-///
-/// # Errors
-/// The same as [`list`].
 pub(crate) fn stat(root: &Path, path: &str) -> Result<FileInfo, FileError> {
     let full = locate(root, path)?;
     let meta = std::fs::metadata(&full);
@@ -143,8 +138,7 @@ pub(crate) fn stat(root: &Path, path: &str) -> Result<FileInfo, FileError> {
 
 /// Returns the path of a file that can be opened.
 ///
-/// # Errors
-/// The same as [`list`], or if it is a directory.
+/// Fails like [`list`], or if it is a directory.
 pub(crate) fn resolve_file(root: &Path, path: &str) -> Result<PathBuf, FileError> {
     let full = locate(root, path)?;
     let meta = std::fs::metadata(&full);

@@ -72,8 +72,7 @@ impl Docker {
 
     /// Waits until the engine answers. In a new cluster, it is started last.
     ///
-    /// # Errors
-    /// If it does not answer in time.
+    /// Fails if it does not answer in time.
     pub(crate) async fn wait_until_ready(&self) -> Result<(), String> {
         let mut last = String::new();
         for _ in 0..READY_TRIES {
@@ -87,9 +86,6 @@ impl Docker {
     }
 
     /// Returns whether the image must be downloaded first.
-    ///
-    /// # Errors
-    /// If the engine returns an error.
     pub(crate) async fn must_pull(&self, config: &TaskConfig) -> Result<bool, String> {
         let path = format!("/images/{}/json", config.image());
         match self.engine.ask(Method::GET, &path, None).await {
@@ -101,8 +97,7 @@ impl Docker {
 
     /// Downloads a task's image.
     ///
-    /// # Errors
-    /// If the registry or the engine returns an error.
+    /// Fails if the registry or the engine returns an error.
     pub(crate) async fn pull(&self, config: &TaskConfig) -> Result<(), String> {
         let image = config.image();
         let failed = |why: String| format!("Failed to pull `{image}`: {why}");
@@ -132,8 +127,7 @@ impl Docker {
 
     /// Starts a task.
     ///
-    /// # Errors
-    /// If the engine returns an error. The message begins like Nomad's, e.g. `Failed to start container`.
+    /// Fails if the engine returns an error. The message begins like Nomad's, e.g. `Failed to start container`.
     pub(crate) async fn start(&self, config: &TaskConfig) -> Result<Container, String> {
         let created = self.create(config).await;
         let id = created.map_err(|error| format!("Failed to create container: {error}"))?;

@@ -65,17 +65,14 @@ impl fmt::Display for Selector {
 impl Filter {
     /// Parses an expression.
     ///
-    /// # Errors
-    /// If it is not valid. The text contains line and column, as in go-bexpr.
+    /// Fails if it is not valid. The text contains line and column, as in go-bexpr.
     pub(crate) fn new(text: &str) -> Result<Self, FilterError> {
         parse::parse(text).map(Self)
     }
 
     /// Returns whether an object matches the filter.
     ///
-    /// # Errors
-    /// If such objects do not have the field, or if a number or a boolean is compared with something
-    /// else.
+    /// Fails if such objects do not have the field, or if a number or a boolean is compared with something else.
     pub(crate) fn accepts(&self, object: &Value) -> Result<bool, FilterError> {
         accepts(&self.0, object)
     }

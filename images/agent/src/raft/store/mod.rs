@@ -127,8 +127,7 @@ impl Debug for Store {
 impl Store {
     /// Opens or creates `raft.redb` in `folder` (Nomad: `data_dir/server/raft`).
     ///
-    /// # Errors
-    /// If the folder cannot be created, or the file is damaged or in use.
+    /// Fails if the folder cannot be created, or the file is damaged or in use.
     pub(crate) fn open(folder: &Path) -> Result<Self, StoreError> {
         std::fs::create_dir_all(folder).map_err(|source| StoreError::Folder {
             path: folder.to_owned(),
