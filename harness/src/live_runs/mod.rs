@@ -155,7 +155,7 @@ impl<'a> LiveSession<'a> {
         let (jobs, namespace) = read_jobs(&discovered, &request).await?;
         let mut nomad = discovered.connect(&namespace).await?;
         if let Some(program) = &request.local_program {
-            nomad.set_program(program.clone());
+            nomad.samples.program = Some(program.clone());
         }
         Self::new(
             AttachedCluster::Nomad(Box::new(nomad), lock),

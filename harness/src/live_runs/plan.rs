@@ -106,16 +106,12 @@ impl LiveSession<'_> {
         let is_built_in = run.is_built_in();
         let mut plan = self.prepare(run, is_built_in);
         plan.limits = limits;
-        self.cluster
-            .nomad_mut()
-            .set_sample_clients(run.scenario.clients);
         // A user's scenario may name its jobs anywhere, also in a command.
         let mut suffix = String::new();
         if is_built_in && plan.request.scenario_jobs.is_none() {
             suffix = format!("-{}", self.run_word);
             own_names::add_suffix(&mut plan.scenario.steps, &suffix);
         }
-        self.cluster.nomad_mut().set_sample_suffix(suffix);
         let mut spared = BTreeSet::new();
         if plan
             .scenario
@@ -125,7 +121,11 @@ impl LiveSession<'_> {
         {
             spared = self.spared(&plan);
         }
-        self.cluster.nomad_mut().set_spared(spared);
+        let samples = &mut self.cluster.nomad_mut().samples;
+        samples.wanted_clients = run.scenario.clients;
+        samples.suffix = suffix;
+        samples.spared = spared;
+
         plan.skipped = (self.missing_here(&plan.scenario).await).or_else(|| {
             needs::obstacle(&plan.scenario, is_built_in, &self.facts()).map(SkipReason::Obstacle)
         });

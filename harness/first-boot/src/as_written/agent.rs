@@ -12,7 +12,7 @@ use rehearse_shell::ScriptWords;
 use super::FinishedBoot;
 use super::doubts::FailedCall;
 use super::lines::UserDataLines;
-use super::start::{self, NoStart, Start};
+use super::start::{self, Moment, NoStart, Start};
 use crate::agent::STARTS;
 use crate::disk::{DiskFileContent, MachineDisk};
 use crate::from_terraform::our_server;
@@ -41,8 +41,13 @@ fn start_of(agent: &BootedAgent) -> Result<Start, RunFinding> {
     let doubt_with = |download| boot.doubt_about_script(stop, agent.outside.as_ref(), download);
     let starts_at_boot =
         boot.has_guessed_image || ran.disk.noted("enabled-by-image").contains("nomad");
+    let moment = if starts_at_boot {
+        Moment::BeforeBoot
+    } else {
+        Moment::AfterUserData
+    };
     let of_image = failure_of_image(agent);
-    let why = match start::find(&ran.disk, starts_at_boot) {
+    let why = match start::find(&ran.disk, moment) {
         Ok(start) => {
             let Some(finding) = cannot_work(agent) else {
                 return Ok(start);
@@ -72,7 +77,7 @@ fn start_of(agent: &BootedAgent) -> Result<Start, RunFinding> {
         .first
         .line
         .as_ref()
-        .filter(|_| !matches!(why, NoStart::Refused(..) | NoStart::WithoutEffect(_)));
+        .filter(|_| !matches!(why, NoStart::Refused { .. } | NoStart::WithoutEffect(_)));
     let finding = match (why, last_line) {
         (why @ NoStart::Unknown(_), _) => return Err(not_started(agent, why)),
         (_, Some((number, line))) => {
@@ -96,9 +101,9 @@ fn not_started(agent: &BootedAgent, why: NoStart) -> RunFinding {
             let text = format!("the agent of `{name}` is started by {what}");
             finding::RunFindingKind::Doubt.with(text).on(machine)
         }
-        NoStart::Refused(why, part) => {
+        NoStart::Refused { why, setting } => {
             let text = format!("systemd does not start Nomad on `{name}`: {why}");
-            problem(machine, text, &agent.lines.with(&part))
+            problem(machine, text, &agent.lines.with(&setting))
         }
         NoStart::WithoutEffect(why) => {
             let text = format!("systemd does not start Nomad on `{name}`: {why}");

@@ -165,7 +165,7 @@ impl BootedAgent {
     pub(super) fn consul_refused(&self) -> Option<RunFinding> {
         let (boot, disk) = (&self.boot, self.disk());
         let unit = start::unit_of_consul(disk).map(|unit| unit.check_accounts_and_files());
-        let (why, place) = if let Some(Err(start::NoStart::Refused(why, setting))) = unit {
+        let (why, place) = if let Some(Err(start::NoStart::Refused { why, setting })) = unit {
             (why, self.lines.with(setting.split_once('=')?.1))
         } else {
             boot.consul.as_ref()?.files.iter().find_map(|path| {

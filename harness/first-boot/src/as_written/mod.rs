@@ -11,6 +11,7 @@ mod assumed;
 mod consul;
 pub(crate) mod consul_settings;
 mod consul_state;
+mod distro;
 mod doubts;
 mod downloaded;
 mod explain;

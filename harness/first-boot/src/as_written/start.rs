@@ -8,6 +8,10 @@ use super::service::ServiceOnDisk;
 use crate::disk::{MachineDisk, is_in};
 use crate::{ShimCall, ShimCallKind, log};
 
+/// The folders in which the shims note the services that were started, and those that were enabled.
+const STARTED: &str = "/rehearse/services";
+const ENABLED: &str = "/rehearse/enabled";
+
 #[derive(Clone, Default)]
 pub(super) struct Start {
     /// From `agent` on.
@@ -46,19 +50,17 @@ impl Start {
 
 /// Returns the arguments of the agent that the machine has started, and the paths of its configuration.
 pub(crate) fn command_of(disk: &MachineDisk) -> Option<(Vec<String>, Vec<String>)> {
-    let start = find(disk, false).ok()?;
+    let start = find(disk, Moment::AfterUserData).ok()?;
     let paths = start.config_paths(disk);
     Some((start.arguments, paths))
 }
 
 /// Returns a script for what the agent's unit does before the start.
 pub(crate) fn preparation(disk: &MachineDisk) -> Option<String> {
-    let service = agent_among(disk, "/rehearse/services")
-        .or_else(|| agent_among(disk, "/rehearse/enabled"))?;
+    let service = agent_among(disk, STARTED).or_else(|| agent_among(disk, ENABLED))?;
     Some(service.preparation()).filter(|script| !script.is_empty())
 }
 
-/// `list` is a folder in which the shims note services.
 fn agent_among<'a>(disk: &'a MachineDisk, list: &str) -> Option<ServiceOnDisk<'a>> {
     services(disk, list).find(ServiceOnDisk::is_nomads)
 }
@@ -77,71 +79,98 @@ pub(super) enum NoStart {
     OnlyEnabled,
     /// This call has stopped it again.
     Stopped(ShimCall),
-    /// systemd refuses it: the reason, and a text in the line that is to blame.
-    Refused(String, String),
+    /// systemd refuses it.
+    Refused {
+        why: String,
+        /// A text in the line that is to blame.
+        setting: String,
+    },
     /// The call that should start it has no effect, for this reason.
     WithoutEffect(&'static str),
     /// Something starts it that does not run here.
     Unknown(String),
 }
 
-/// `with_enabled`: whether units that are only enabled start, too, because the machine boots after that.
-pub(super) fn find(disk: &MachineDisk, with_enabled: bool) -> Result<Start, NoStart> {
+/// When the machine was in the state that its disk shows.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Moment {
+    /// At the end of its user data.
+    AfterUserData,
+    /// Before it boots, which starts the units that are enabled.
+    BeforeBoot,
+}
+
+pub(super) fn find(disk: &MachineDisk, moment: Moment) -> Result<Start, NoStart> {
     let calls = log::read(disk.noted("log"));
-    if let Some(call) = calls
-        .iter()
-        .rfind(|call| call.kind == ShimCallKind::Start && call.program == "nomad")
-    {
-        let Some((user, folder)) = disk.noted("started-by").split_once(' ') else {
-            return Err(NoStart::Unknown(
-                "an installer that is mocked here".to_owned(),
-            ));
-        };
-        return Ok(Start {
-            arguments: call.words.clone(),
-            user: user.to_owned(),
-            folder: folder.to_owned(),
-            ..Start::default()
-        });
+    let is_nomad = |call: &&ShimCall| call.kind == ShimCallKind::Start && call.program == "nomad";
+    if let Some(call) = calls.iter().rfind(is_nomad) {
+        return by_command(disk, call);
     }
-    let reboots = calls.iter().any(|call| {
-        ["reboot", "shutdown"].contains(&call.program.as_str()) || call.has_word("reboot")
-    });
-    if let Some(service) = agent_among(disk, "/rehearse/services") {
-        let returns_at_once = calls.iter().any(|call| call.has_word("--no-block"));
-        return service.start(!returns_at_once && !with_enabled);
+
+    if let Some(service) = agent_among(disk, STARTED) {
+        let returns_at_once = calls
+            .iter()
+            .any(|call| call.has_word("--no-block") && service.is_named_in(&call.words));
+        let is_awaited = moment == Moment::AfterUserData && !returns_at_once;
+        return service.start(is_awaited);
     }
-    if let Some(service) =
-        agent_among(disk, "/rehearse/enabled").filter(|_| with_enabled || reboots)
-    {
-        if service.unit.all("WantedBy").is_empty() && service.unit.all("RequiredBy").is_empty() {
-            return Err(NoStart::WithoutEffect(
-                "without `WantedBy`, `enable` has no effect",
-            ));
-        }
-        return service.start(false);
+
+    let boots = moment == Moment::BeforeBoot || calls.iter().any(is_reboot);
+    if boots && let Some(service) = agent_among(disk, ENABLED) {
+        return at_boot(&service);
     }
-    let started = disk.names("/rehearse/services");
-    let enabled = disk.names("/rehearse/enabled");
+
+    Err(why_not_started(disk, &calls))
+}
+
+fn by_command(disk: &MachineDisk, call: &ShimCall) -> Result<Start, NoStart> {
+    let Some((user, folder)) = disk.noted("started-by").split_once(' ') else {
+        return Err(NoStart::Unknown(
+            "an installer that is mocked here".to_owned(),
+        ));
+    };
+    Ok(Start {
+        arguments: call.words.clone(),
+        user: user.to_owned(),
+        folder: folder.to_owned(),
+        ..Start::default()
+    })
+}
+
+fn is_reboot(call: &ShimCall) -> bool {
+    ["reboot", "shutdown"].contains(&call.program.as_str()) || call.has_word("reboot")
+}
+
+fn at_boot(service: &ServiceOnDisk<'_>) -> Result<Start, NoStart> {
+    if service.unit.all("WantedBy").is_empty() && service.unit.all("RequiredBy").is_empty() {
+        return Err(NoStart::WithoutEffect(
+            "without `WantedBy`, `enable` has no effect",
+        ));
+    }
+    service.start(false)
+}
+
+fn why_not_started(disk: &MachineDisk, calls: &[ShimCall]) -> NoStart {
     let has_init_script = ["/etc/init/nomad.conf", "/etc/init.d/nomad"]
         .iter()
         .any(|path| disk.get(path).is_some());
-    Err(if has_init_script {
+    if has_init_script {
         NoStart::Unknown("an init script".to_owned())
-    } else if started.contains(&"nomad") {
+    } else if disk.names(STARTED).contains(&"nomad") {
         NoStart::WithoutEffect("there is no unit `nomad.service`")
-    } else if let Some(call) = last_stop(&calls) {
+    } else if let Some(call) = last_stop(calls) {
         NoStart::Stopped(call.clone())
-    } else if enabled.contains(&"nomad") || agent_among(disk, "/rehearse/enabled").is_some() {
+    } else if disk.names(ENABLED).contains(&"nomad") || agent_among(disk, ENABLED).is_some() {
         NoStart::OnlyEnabled
     } else {
         NoStart::Never
-    })
+    }
 }
 
 /// Returns the call that has stopped Nomad's service, if an earlier one had started it.
 fn last_stop(calls: &[ShimCall]) -> Option<&ShimCall> {
-    let (mut is_started, mut stop) = (false, None);
+    let mut is_started = false;
+    let mut stop = None;
     for call in calls {
         if call.kind != ShimCallKind::Service || !call.has_any(&["nomad", "nomad.service"]) {
             continue;
@@ -149,10 +178,12 @@ fn last_stop(calls: &[ShimCall]) -> Option<&ShimCall> {
         let is_now = call.has_word("--now");
         if call.has_word("stop") || is_now && call.has_any(&["disable", "mask"]) {
             if is_started {
-                (is_started, stop) = (false, Some(call));
+                stop = Some(call);
             }
+            is_started = false;
         } else if is_now || call.has_any(&["start", "restart", "reload-or-restart"]) {
-            (is_started, stop) = (true, None);
+            is_started = true;
+            stop = None;
         }
     }
     stop
@@ -169,13 +200,13 @@ pub(super) fn of_consul(disk: &MachineDisk) -> Option<Vec<String>> {
 }
 
 pub(super) fn unit_of_consul(disk: &MachineDisk) -> Option<ServiceOnDisk<'_>> {
-    let mut units = services(disk, "/rehearse/services");
+    let mut units = services(disk, STARTED);
     units.find(|unit| matches!(&unit.command()[..], [program, verb, ..] if program.ends_with("consul") && verb == "agent"))
 }
 
 /// Returns a unit that the script writes and starts, and that may prepare the agent or start it.
 pub(super) fn other_unit(disk: &MachineDisk) -> Option<&str> {
-    disk.names("/rehearse/services").into_iter().find(|name| {
+    disk.names(STARTED).into_iter().find(|name| {
         let is_agent = ["consul", "vault", "docker"].contains(name);
         let is_written = disk
             .text(&format!("/etc/systemd/system/{name}.service"))

@@ -16,6 +16,7 @@ mod nomad_cluster;
 mod readable;
 mod route;
 mod sample;
+mod sample_jobs;
 mod ssh;
 mod state;
 mod tunnel;

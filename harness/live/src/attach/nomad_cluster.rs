@@ -15,15 +15,12 @@ use rehearse_nomad::target::{
 };
 use serde_json::Value;
 
-use super::agents::{LiveAgentInfo, LiveAgents};
+use super::agents::{LiveAgentInfo, LiveAgents, NodeFacts};
 use super::route::Route;
-use super::sample::{PYTHON, SampleClients, needs_built_in_program, spread_over_nodes};
+use super::sample_jobs::SampleJobs;
 use super::{ApiCredentials, AttachError, DiscoveredCluster, Ssh};
 use crate::aws::{Ec2Instance, InstanceState};
 use crate::cluster::{ApiConnectError, AwsTimeouts, MachineDiscovery, failed};
-
-/// Built-in scenarios expect their jobs on this many clients.
-const SAMPLE_CLIENTS: usize = 3;
 
 /// The ports of tasks to which a scenario sends requests.
 #[derive(Default)]
@@ -46,88 +43,33 @@ pub struct NomadCluster {
     namespace: String,
     keys: ApiCredentials,
     ssh: Arc<Ssh>,
-    journal: Option<PathBuf>,
-    sample_clients: usize,
-    /// The clients that sample jobs take last.
-    spared: BTreeSet<AgentName>,
-    /// The end of the sample jobs' IDs.
-    sample_suffix: String,
-    /// The agents whose machines have no Python; `None` if that is not known.
-    pub(crate) without_python: Option<Vec<AgentName>>,
-    /// The path of the built-in program, if the cluster is a local one.
-    program: Option<String>,
+    journal: PathBuf,
+    pub samples: SampleJobs,
 }
 
 impl NomadCluster {
-    fn new(
-        name: &str,
-        kind: &str,
-        live_agents: LiveAgents,
-        keys: ApiCredentials,
-    ) -> Result<Self, ApiConnectError> {
-        let mut routes = BTreeMap::new();
-        for agent in &live_agents.agents {
-            routes.insert(
-                agent.name.clone(),
-                Route::assumed(agent, &live_agents.region, &keys)?,
-            );
-        }
-        Ok(Self {
-            name: name.to_owned(),
-            engine: live_agents.engine(kind),
-            agents: agent_infos(&live_agents, &routes),
-            roster: live_agents,
-            routes,
-            node_names: Arc::default(),
-            namespace: "default".to_owned(),
-            keys,
-            ssh: Arc::default(),
-            journal: None,
-            sample_clients: SAMPLE_CLIENTS,
-            spared: BTreeSet::new(),
-            sample_suffix: String::new(),
-            without_python: None,
-            program: None,
-        })
-    }
-
-    /// Finds the way to each agent. `NOMAD_ADDR` stands for the servers that cannot be reached themselves.
     pub(super) async fn connect(
         discovered: &DiscoveredCluster,
         namespace: &str,
     ) -> Result<Self, AttachError> {
-        let DiscoveredCluster {
-            roster: live_agents,
-            keys,
-            ssh,
-            ..
-        } = discovered;
-        let mut cluster = Self::new(
-            &discovered.name,
-            discovered.kind(),
-            live_agents.clone(),
-            keys.clone(),
-        )?;
-        let tries = cluster.routes.values_mut().map(async |route| {
-            route.try_directly(keys, Some(live_agents)).await;
-            route.try_through(ssh, keys, Some(live_agents)).await;
-        });
-        join_all(tries).await;
-        for (name, route) in &mut cluster.routes {
-            if route.problem.is_some() && live_agents.servers().any(|server| server.name == *name) {
-                route.api = discovered.api.shared();
-            }
-        }
-        let agents = live_agents.agents.iter();
-        let names =
-            agents.filter_map(|agent| Some((agent.node.as_ref()?.id.clone(), agent.name.clone())));
+        let roster = &discovered.roster;
+        let routes = find_routes(discovered).await?;
+        let node_names = roster
+            .agents
+            .iter()
+            .filter_map(|agent| Some((agent.node.as_ref()?.id.clone(), agent.name.clone())));
         Ok(Self {
-            agents: agent_infos(live_agents, &cluster.routes),
-            node_names: Arc::new(names.collect()),
+            name: discovered.name.clone(),
+            engine: roster.engine(discovered.kind()),
+            roster: roster.clone(),
+            agents: agent_infos(roster, &routes),
+            routes,
+            node_names: Arc::new(node_names.collect()),
             namespace: namespace.to_owned(),
-            ssh: ssh.clone(),
-            journal: Some(discovered.folder.run_journal()),
-            ..cluster
+            keys: discovered.keys.clone(),
+            ssh: discovered.ssh.clone(),
+            journal: discovered.folder.run_journal(),
+            samples: SampleJobs::default(),
         })
     }
 
@@ -151,108 +93,28 @@ impl NomadCluster {
 
     /// Makes sure that requests reach the tasks, through `ssh` if necessary. Otherwise, returns the rule to add.
     pub async fn reach_tasks(&mut self, wanted: &TaskPorts) -> Result<(), String> {
-        let count = if wanted.on_any_client {
-            usize::MAX
-        } else {
-            self.sample_clients
-        };
-        let (clients, ssh) = (
-            first_clients(&self.roster, count, &self.spared).0,
-            &self.ssh,
-        );
-        let tries = self.routes.iter_mut().map(async |(name, route)| {
-            let client = clients.iter().find(|client| client.name == *name)?;
-            let (lowest, highest) = client.node.as_ref()?.dynamic_ports;
-            let mut ports: Vec<u16> = wanted.fixed.iter().copied().collect();
-            if wanted.dynamic {
-                ports.extend([lowest, lowest.midpoint(highest), highest]);
+        let samples = self.sample_clients();
+        let mut tries = Vec::new();
+        for (name, route) in &mut self.routes {
+            let agent = self.roster.agents.iter().find(|agent| agent.name == *name);
+            if let Some(node) = agent.and_then(|agent| agent.node.as_ref())
+                && (wanted.on_any_client || samples.contains(name))
+            {
+                tries.push(reach_client(name, node, route, wanted, &self.ssh));
             }
-            let (closed, ssh_error) = route.reach_ports(&ports, ssh).await.err()?;
-            let fixed = closed.iter().filter(|port| wanted.fixed.contains(port));
-            let mut ranges: Vec<String> = fixed.map(u16::to_string).collect();
-            if ranges.len() < closed.len() {
-                ranges.push(format!("{lowest}-{highest}"));
-            }
-            Some(format!(
-                "requests from this machine do not reach the tasks on `{name}` ({}). Allow TCP {} from your address in \
-                 the clients' security group, or make `ssh` work ({ssh_error})",
-                route.task_address().address().ip(),
-                ranges.join(", ")
-            ))
-        });
-        join_all(tries)
-            .await
-            .into_iter()
-            .flatten()
-            .next()
-            .map_or(Ok(()), Err)
-    }
-
-    /// Lets the sample jobs of the next scenario use this many clients, if that is more than usual.
-    pub fn set_sample_clients(&mut self, count: usize) {
-        self.sample_clients = count.max(SAMPLE_CLIENTS);
-    }
-
-    /// Gives the next scenario's sample jobs an instance on a client other than these, if there is one.
-    pub fn set_spared(&mut self, spared: BTreeSet<AgentName>) {
-        self.spared = spared;
-    }
-
-    /// Adds this to the IDs of the next scenario's sample jobs.
-    pub fn set_sample_suffix(&mut self, suffix: String) {
-        self.sample_suffix = suffix;
+        }
+        join_all(tries).await.into_iter().collect()
     }
 
     /// Returns the agents on which sample jobs run.
     pub fn sample_clients(&self) -> Vec<AgentName> {
-        let clients = first_clients(&self.roster, self.sample_clients, &self.spared).0;
+        let clients = self.samples.clients(&self.roster).0;
         clients.iter().map(|client| client.name.clone()).collect()
-    }
-
-    /// Lets the sample jobs use the built-in program at this path. Local clusters have it, but no Python.
-    pub fn set_program(&mut self, path: String) {
-        self.program = Some(path);
     }
 
     /// Returns how a job from [`Target::fit_sample_job`] runs here, or why it cannot.
     pub fn describe_sample_job(&self, job: &Value) -> Result<String, String> {
-        if self.program.is_some() {
-            return Ok(
-                "this is a local cluster, so the sample jobs run the built-in program".to_owned(),
-            );
-        }
-        let clients = first_clients(&self.roster, self.sample_clients, &self.spared);
-        let Some(driver) = clients.driver() else {
-            return Err(format!(
-                "the sample jobs need one driver on all their clients, but `raw_exec` is missing on {}, and `exec` on {}; use `--job FILE`",
-                clients.without("raw_exec"),
-                clients.without("exec")
-            ));
-        };
-        if needs_built_in_program(job) {
-            return Err(format!(
-                "the sample job {} needs a program that only local clusters have",
-                job["ID"]
-            ));
-        }
-        let Some(without) = &self.without_python else {
-            return Ok(format!(
-                "the sample jobs use the driver `{driver}`, and assume that the clients have `{PYTHON}`"
-            ));
-        };
-        match clients
-            .0
-            .iter()
-            .find(|client| without.contains(&client.name))
-        {
-            Some(client) => Err(format!(
-                "the sample jobs need `{PYTHON}`, which `{}` lacks; use `--job FILE`",
-                client.name
-            )),
-            None => Ok(format!(
-                "the sample jobs use the driver `{driver}` and the clients' `{PYTHON}`"
-            )),
-        }
+        self.samples.describe(job, &self.roster)
     }
 
     /// Returns a line for each agent: what Nomad calls it, and how it is reached.
@@ -298,6 +160,62 @@ impl NomadCluster {
     }
 }
 
+/// Finds the way to each agent. `NOMAD_ADDR` stands for the servers that cannot be reached themselves.
+async fn find_routes(
+    discovered: &DiscoveredCluster,
+) -> Result<BTreeMap<AgentName, Route>, ApiConnectError> {
+    let DiscoveredCluster {
+        roster, keys, ssh, ..
+    } = discovered;
+    let mut routes = BTreeMap::new();
+    for agent in &roster.agents {
+        let route = Route::assumed(agent, &roster.region, keys)?;
+        routes.insert(agent.name.clone(), route);
+    }
+
+    let tries = routes.values_mut().map(async |route| {
+        route.try_directly(keys, Some(roster)).await;
+        route.try_through(ssh, keys, Some(roster)).await;
+    });
+    join_all(tries).await;
+
+    for (name, route) in &mut routes {
+        if route.problem.is_some() && roster.servers().any(|server| server.name == *name) {
+            route.api = discovered.api.shared();
+        }
+    }
+    Ok(routes)
+}
+
+async fn reach_client(
+    name: &AgentName,
+    node: &NodeFacts,
+    route: &mut Route,
+    wanted: &TaskPorts,
+    ssh: &Arc<Ssh>,
+) -> Result<(), String> {
+    let (lowest, highest) = node.dynamic_ports;
+    let mut ports: Vec<u16> = wanted.fixed.iter().copied().collect();
+    if wanted.dynamic {
+        ports.extend([lowest, lowest.midpoint(highest), highest]);
+    }
+    let Err((closed, ssh_error)) = route.reach_ports(&ports, ssh).await else {
+        return Ok(());
+    };
+
+    let fixed = closed.iter().filter(|port| wanted.fixed.contains(port));
+    let mut ranges: Vec<String> = fixed.map(u16::to_string).collect();
+    if ranges.len() < closed.len() {
+        ranges.push(format!("{lowest}-{highest}"));
+    }
+    Err(format!(
+        "requests from this machine do not reach the tasks on `{name}` ({}). Allow TCP {} from your address in \
+         the clients' security group, or make `ssh` work ({ssh_error})",
+        route.task_address().address().ip(),
+        ranges.join(", ")
+    ))
+}
+
 pub(super) fn running_machine<'d>(
     discovery: &'d MachineDiscovery,
     agent: &AgentName,
@@ -311,22 +229,6 @@ pub(super) fn running_machine<'d>(
     }
 }
 
-/// Returns the first agents that have a node. Those that are `spared` come last, and otherwise servers do.
-fn first_clients<'r>(
-    live_agents: &'r LiveAgents,
-    count: usize,
-    spared: &BTreeSet<AgentName>,
-) -> SampleClients<'r> {
-    let mut agents: Vec<_> = live_agents
-        .agents
-        .iter()
-        .filter(|agent| agent.node.is_some())
-        .collect();
-    agents.sort_by_key(|agent| (spared.contains(&agent.name), agent.role == Role::Server));
-    agents.truncate(count);
-    SampleClients(agents)
-}
-
 fn agent_infos(live_agents: &LiveAgents, routes: &BTreeMap<AgentName, Route>) -> Vec<AgentInfo> {
     let usual_arch = live_agents.usual_arch();
     let infos = live_agents.agents.iter().map(|agent| AgentInfo {
@@ -336,7 +238,7 @@ fn agent_infos(live_agents: &LiveAgents, routes: &BTreeMap<AgentName, Route>) ->
         address: agent.address,
         arch: agent.arch.unwrap_or(usual_arch),
         emulated: false,
-        api_addr: routes[&agent.name].api.address_variables().remove(0).1,
+        api_addr: routes[&agent.name].api.address_for_commands(),
     });
     infos.collect()
 }
@@ -367,19 +269,7 @@ impl Target for NomadCluster {
     }
 
     fn fit_sample_job(&self, job: &mut Value) {
-        let clients = first_clients(&self.roster, self.sample_clients, &self.spared);
-        for key in ["ID", "Name"] {
-            if let Value::String(name) = &mut job[key] {
-                *name += &self.sample_suffix;
-            }
-        }
-        clients.place(job, &self.roster.region);
-        if !self.spared.is_empty() {
-            spread_over_nodes(job);
-        }
-        if self.program.is_none() {
-            clients.replace_program(job);
-        }
+        self.samples.fit(job, &self.roster);
     }
 
     fn findings(&self) -> Vec<RunFinding> {
@@ -411,7 +301,7 @@ impl Target for NomadCluster {
     }
 
     fn journal(&self) -> Option<PathBuf> {
-        self.journal.clone()
+        Some(self.journal.clone())
     }
 
     fn capabilities(&self) -> &BTreeSet<Capability> {
@@ -429,7 +319,7 @@ impl Target for NomadCluster {
         if let Some(tunnel) = route.tunnel() {
             api.use_relay(tunnel.relay.clone());
         }
-        match &self.program {
+        match &self.samples.program {
             Some(program) => api.with_program(program),
             None => api,
         }

@@ -140,7 +140,7 @@ impl LiveCluster {
     /// Finds out which faults work here. It changes nothing.
     pub(crate) async fn inspect(&mut self, discovery: &MachineDiscovery) {
         self.abilities = MachineCapabilities::inspect(&self.machines, discovery).await;
-        self.nomad.without_python = self.abilities.without_python.clone();
+        self.nomad.samples.without_python = self.abilities.without_python.clone();
     }
 
     /// Returns the machines.

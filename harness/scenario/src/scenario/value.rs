@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use hcl_edit::Span as _;
 use hcl_edit::expr::{Expression, Object, ObjectKey, Traversal, TraversalOperator};
-use rehearse_hcl::eval::{EvalError, Names, Scope, eval, fault};
+use rehearse_hcl::eval::{EvalError, Found, Names, Scope, eval, fault};
 use rehearse_hcl::functions::from_json;
 use rehearse_hcl::language::SCENARIOS;
 use rehearse_hcl::source::{Origin, Site, Source};
@@ -108,14 +108,15 @@ struct Variables<'a>(
 );
 
 impl Names for Variables<'_> {
-    fn resolve(
+    fn find(
         &self,
         root: &str,
         first: Option<&str>,
         _: Option<&str>,
         site: &Site,
-    ) -> Result<(Value, usize), EvalError> {
+    ) -> Result<(Found<'_>, usize), EvalError> {
         let wrong = |message| Err(fault(site.clone(), message));
+        let found = |value: &Json| Ok((Found::Shared(from_json(value, site).into()), 1));
         let Some(name) = first else {
             return wrong(format!(
                 "unknown word `{root}` (a string needs quotes: `\"{root}\"`)"
@@ -124,9 +125,7 @@ impl Names for Variables<'_> {
         if root == "saved" {
             return match self.1 {
                 (_, false) => wrong("only `call` and `exec` can use a saved value".to_owned()),
-                (known, _) if known.contains(name) => {
-                    Ok((from_json(&crate::step::placeholder(name).into(), site), 1))
-                }
+                (known, _) if known.contains(name) => found(&crate::step::placeholder(name).into()),
                 _ => wrong(format!("no earlier step saves `{name}`")),
             };
         }
@@ -139,7 +138,7 @@ impl Names for Variables<'_> {
             return wrong(format!("unknown variable `{name}`{hint}"));
         };
         match &variable.value {
-            Some(value) => Ok((from_json(value, site), 1)),
+            Some(value) => found(value),
             None => Err(EvalError {
                 why: Why::NoValue,
                 ..fault(site.clone(), format!("`{name}` has no value"))

@@ -18,17 +18,6 @@ use crate::resource::Resource;
 use crate::variables::PLACEHOLDER;
 
 impl Names for ModuleInstance {
-    fn resolve(
-        &self,
-        root: &str,
-        first: Option<&str>,
-        second: Option<&str>,
-        site: &Site,
-    ) -> Result<(Value, usize), EvalError> {
-        let (value, taken) = self.find(root, first, second, site)?;
-        Ok((value.into_value(), taken))
-    }
-
     fn find(
         &self,
         root: &str,

@@ -51,29 +51,17 @@ impl From<SyntaxError> for EvalError {
 
 /// The names of a module: `var.x`, `local.y`, resources, ...
 pub trait Names {
-    /// Returns the value of `root.first.second`, and how many of `first` and `second` were used.
+    /// Returns the value of `root.first.second`, and how many of `first` and `second` were used. Stored values are
+    /// not copied, because most expressions use only a part of them.
     ///
     /// Fails if the module does not declare the name, or its value has an error.
-    fn resolve(
-        &self,
-        root: &str,
-        first: Option<&str>,
-        second: Option<&str>,
-        site: &Site,
-    ) -> Result<(Value, usize), EvalError>;
-
-    /// Like [`Names::resolve`], but without copying stored values, because most expressions only use a
-    /// part of them.
     fn find(
         &self,
         root: &str,
         first: Option<&str>,
         second: Option<&str>,
         site: &Site,
-    ) -> Result<(Found<'_>, usize), EvalError> {
-        let (value, taken) = self.resolve(root, first, second, site)?;
-        Ok((Found::Shared(Rc::new(value)), taken))
-    }
+    ) -> Result<(Found<'_>, usize), EvalError>;
 
     /// Returns whether references that begin with this name are not evaluated, because something else
     /// resolves them later.

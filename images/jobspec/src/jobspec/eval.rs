@@ -251,17 +251,6 @@ impl KnownValues {
 }
 
 impl Names for KnownValues {
-    fn resolve(
-        &self,
-        root: &str,
-        first: Option<&str>,
-        second: Option<&str>,
-        site: &Site,
-    ) -> Result<(Value, usize), EvalError> {
-        let (value, taken) = self.find(root, first, second, site)?;
-        Ok((value.into_value(), taken))
-    }
-
     fn find(
         &self,
         root: &str,

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use hcl::Value;
 use hcl_edit::expr::Expression;
 use hcl_edit::structure::{Attribute, Block, Body};
-use rehearse_hcl::eval::{EvalError, Names, Scope, eval, fault};
+use rehearse_hcl::eval::{EvalError, Found, Names, Scope, eval, fault};
 use rehearse_hcl::language::JOB_VALUES;
 use rehearse_hcl::source::{Origin, Site, Source};
 use rehearse_hcl::value as hcl_value;
@@ -116,13 +116,13 @@ pub(super) fn evaluate_constant(expression: &Expression) -> Result<Value, String
 struct NoNames;
 
 impl Names for NoNames {
-    fn resolve(
+    fn find(
         &self,
         root: &str,
         _: Option<&str>,
         _: Option<&str>,
         site: &Site,
-    ) -> Result<(hcl_value::Value, usize), EvalError> {
+    ) -> Result<(Found<'_>, usize), EvalError> {
         let message = format!("`{root}` is not a value: write a text in double quotes");
         Err(fault(site.clone(), message))
     }

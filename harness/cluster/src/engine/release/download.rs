@@ -235,7 +235,11 @@ impl ReleaseClient {
                     DownloadError::Broken { received, .. }
                     | DownloadError::Stalled { received, .. },
                 ) if received > before => {
-                    tracing::info!(%url, received, "transfer interrupted, continuing it");
+                    tracing::info!(
+                        url = shown(url),
+                        received,
+                        "transfer interrupted, continuing it"
+                    );
                 }
                 outcome => return outcome,
             }

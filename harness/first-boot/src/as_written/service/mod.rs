@@ -106,6 +106,12 @@ impl<'a> ServiceOnDisk<'a> {
         Some(Self { name, unit, disk })
     }
 
+    /// Returns whether these arguments of `systemctl` name it.
+    pub fn is_named_in(&self, words: &[String]) -> bool {
+        let stem = self.name.trim_end_matches(".service");
+        words.iter().any(|word| *word == self.name || word == stem)
+    }
+
     pub fn is_nomads(&self) -> bool {
         let command = self.command();
         // A script may start the agent.
@@ -140,10 +146,10 @@ impl<'a> ServiceOnDisk<'a> {
 
     fn refuse<T>(&self, key: &str, value: &str, problem: &str) -> Result<T, NoStart> {
         let setting = format!("{key}={value}");
-        Err(NoStart::Refused(
-            format!("`{}` has `{setting}`, {problem}", self.name),
+        Err(NoStart::Refused {
+            why: format!("`{}` has `{setting}`, {problem}", self.name),
             setting,
-        ))
+        })
     }
 
     /// `is_awaited`: whether the user data waits until it has started.
@@ -214,7 +220,10 @@ impl<'a> ServiceOnDisk<'a> {
             }
             [] => {
                 let why = format!("`{}` has no `ExecStart`", self.name);
-                return Err(NoStart::Refused(why, "[Service]".to_owned()));
+                return Err(NoStart::Refused {
+                    why,
+                    setting: "[Service]".to_owned(),
+                });
             }
             [only] if self.command().is_empty() => (only, "with a quote that is not closed"),
             [only] if only.starts_with('$') => (only, "but the program cannot be a variable"),

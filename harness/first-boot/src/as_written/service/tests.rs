@@ -65,9 +65,23 @@ fn units_start_as_under_the_real_systemd() {
             Ok(start) if start.may_write("/opt/nomad/data") => {
                 format!("runs [{}]", start.arguments.join("]["))
             }
-            Ok(_) | Err(NoStart::Refused(..)) => "fails".to_owned(),
+            Ok(_) | Err(NoStart::Refused { .. }) => "fails".to_owned(),
             Err(_) => "is unknown".to_owned(),
         };
         assert_eq!(format!("{name} {answer}"), answers.next().unwrap());
+    }
+}
+
+#[test]
+fn only_its_own_no_block_keeps_a_unit_from_waiting_for_the_user_data() {
+    use crate::as_written::start::{Moment, find};
+
+    for (call, starts) in [("nomad", true), ("nomad.service", true), ("consul", false)] {
+        let mut disk = machine("[Unit]\nAfter=cloud-final.service\n[Service]\n@START");
+        write(&mut disk, "/rehearse/services/nomad", "");
+        let record = ["1", "service", "systemctl", "start", "--no-block", call].join("\u{1f}");
+write(&mut disk, "/rehearse/log", &format!("{record}\u{1e}"));
+        let start = find(&disk, Moment::AfterUserData);
+        assert_eq!(start.is_ok(), starts, "{call}");
     }
 }

@@ -37,13 +37,21 @@ impl Api {
         self.is_shared
     }
 
+    /// Returns the address at which the `nomad` command reaches this agent.
+    pub fn address_for_commands(&self) -> String {
+        match (self.place(), reqwest::Url::parse(&self.addr)) {
+            (Some(place), Ok(url)) => format!("{}://{place}", url.scheme()),
+            _ => self.addr.to_string(),
+        }
+    }
+
     /// Returns the variables that lead the `nomad` command to this agent.
     pub fn address_variables(&self) -> Vec<(&'static str, String)> {
-        let (Some(place), Ok(url)) = (self.place(), reqwest::Url::parse(&self.addr)) else {
-            return vec![("NOMAD_ADDR", self.addr.to_string())];
-        };
-        let mut variables = vec![("NOMAD_ADDR", format!("{}://{place}", url.scheme()))];
-        if let ("https", Some(name)) = (url.scheme(), url.host_str()) {
+        let mut variables = vec![("NOMAD_ADDR", self.address_for_commands())];
+        if self.place().is_some()
+            && let Ok(url) = reqwest::Url::parse(&self.addr)
+            && let ("https", Some(name)) = (url.scheme(), url.host_str())
+        {
             variables.push(("NOMAD_TLS_SERVER_NAME", name.to_owned()));
         }
         variables
