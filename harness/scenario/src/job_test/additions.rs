@@ -155,10 +155,10 @@ fn impact(action: &[Step], disturbs_tasks: bool) -> Impact {
 
 /// Returns the steps of the two scenarios whose scripts only start the jobs. One of the user may have their names.
 pub(super) fn disturbances(scenario_jobs: &ScenarioJobs, scenario: &Scenario) -> Option<Vec<Step>> {
-    let only_starts = scenario
-        .steps
-        .iter()
-        .all(|step| step.awaited().is_some() || submits(step, SAMPLE_JOB));
+    let only_starts = scenario.steps.iter().all(|step| {
+        let waits_for_job = step.awaited().is_some_and(|that| that.job().is_some());
+        waits_for_job || submits(step, SAMPLE_JOB)
+    });
     if !only_starts || ![JOB_RESTART, JOB_TEMPLATE].contains(&scenario.name.as_str()) {
         return None;
     }

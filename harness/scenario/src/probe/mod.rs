@@ -153,7 +153,7 @@ impl Condition {
         context: &StepContext<'_>,
         agents: &AgentDirectory,
     ) -> PollOutcome<String> {
-        if self.job().is_none() {
+        if self.job().is_none() || matches!(self, Self::Deployment(_)) {
             return self.probe().look(context, agents).await;
         }
         let agents = fresh::with_ended_tasks(context, agents).await;

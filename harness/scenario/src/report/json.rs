@@ -2,6 +2,7 @@
 //! in `docs/report-schema.json`.
 
 use rehearse_nomad::finding::RunFinding;
+use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::{Report, notes};
@@ -39,14 +40,15 @@ impl<'de> Deserialize<'de> for Report {
         struct Stored {
             #[serde(flatten, deserialize_with = "Report::deserialize")]
             report: Report,
-            notes: Vec<String>,
+            notes: Option<Vec<String>>,
             findings: Option<Vec<RunFinding>>,
         }
 
         let stored = Stored::deserialize(deserializer)?;
-        let findings = match stored.findings {
-            Some(findings) => findings,
-            None => notes::findings_of(&stored.report, &stored.notes),
+        let findings = match (stored.findings, stored.notes) {
+            (Some(findings), _) => findings,
+            (None, Some(notes)) => notes::findings_of(&stored.report, &notes),
+            (None, None) => return Err(D::Error::missing_field("notes")),
         };
         Ok(Self {
             findings,

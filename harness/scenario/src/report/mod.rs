@@ -149,7 +149,7 @@ pub struct Report {
     #[serde(skip_serializing_if = "std::ops::Not::not", default)]
     pub not_run: bool,
     /// What the run has found. [`Report::notes`] has the same as sentences.
-    #[serde(skip_deserializing)]
+    #[serde(default)]
     pub findings: Vec<RunFinding>,
     /// What was seen of each of the user's jobs, by its ID.
     #[serde(skip)]

@@ -16,15 +16,36 @@ use crate::mutex::lock;
 
 /// A change that a run made, as its journal records it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case", tag = "did")]
+#[serde(rename_all = "kebab-case", tag = "did", into = "WrittenChange")]
 pub enum RunChange {
     /// The run started in the process `owner`.
     Begin { owner: String, scenario: String },
     /// It injected a fault.
     Inject { fault: Fault, agent: AgentName },
-    /// It registered a job. Stored journals may call that `submit-to` if the job has a namespace.
+    /// It registered a job.
     #[serde(alias = "submit-to")]
     Submit(JobToRemove),
+}
+
+/// The journal's form of a change. It has a word of its own for a job in another namespace.
+#[derive(Serialize)]
+#[serde(rename_all = "kebab-case", tag = "did")]
+enum WrittenChange {
+    Begin { owner: String, scenario: String },
+    Inject { fault: Fault, agent: AgentName },
+    Submit(JobToRemove),
+    SubmitTo(JobToRemove),
+}
+
+impl From<RunChange> for WrittenChange {
+    fn from(change: RunChange) -> Self {
+        match change {
+            RunChange::Begin { owner, scenario } => Self::Begin { owner, scenario },
+            RunChange::Inject { fault, agent } => Self::Inject { fault, agent },
+            RunChange::Submit(job) if job.namespace.is_some() => Self::SubmitTo(job),
+            RunChange::Submit(job) => Self::Submit(job),
+        }
+    }
 }
 
 /// A line of the journal.
@@ -171,9 +192,10 @@ mod tests {
         ] {
             line["number"] = json!(1);
             line["at"] = json!(journal::now());
-            let entry: RunEntry = serde_json::from_value(line).unwrap();
+            let entry: RunEntry = serde_json::from_value(line.clone()).unwrap();
             assert_eq!(entry.change.to_string(), expected);
 
+            assert_eq!(json!(entry)["did"], line["did"]);
             let written: RunEntry = serde_json::from_value(json!(entry)).unwrap();
             assert_eq!(written.change, entry.change);
         }

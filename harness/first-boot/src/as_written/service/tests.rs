@@ -80,7 +80,7 @@ fn only_its_own_no_block_keeps_a_unit_from_waiting_for_the_user_data() {
         let mut disk = machine("[Unit]\nAfter=cloud-final.service\n[Service]\n@START");
         write(&mut disk, "/rehearse/services/nomad", "");
         let record = ["1", "service", "systemctl", "start", "--no-block", call].join("\u{1f}");
-write(&mut disk, "/rehearse/log", &format!("{record}\u{1e}"));
+        write(&mut disk, "/rehearse/log", &format!("{record}\u{1e}"));
         let start = find(&disk, Moment::AfterUserData);
         assert_eq!(start.is_ok(), starts, "{call}");
     }

@@ -409,7 +409,7 @@ impl<'r> JobTestTable<'r> {
 
     /// `runs` has the address of the page of each run.
     pub(crate) fn html(&self, runs: &[(&Report, Option<String>)]) -> String {
-        let link = |run: &Report| match runs.iter().find(|(other, _)| *other == run) {
+        let link = |run: &Report| match runs.iter().find(|(other, _)| is_same_run(other, run)) {
             Some((_, Some(address))) => format!(
                 "<a href=\"{}\">{}</a>",
                 escaped(address),
@@ -439,7 +439,7 @@ impl<'r> JobTestTable<'r> {
             self.rows
                 .iter()
                 .flat_map(|row| &row.now.runs)
-                .all(|own| **own != ***run)
+                .all(|own| !is_same_run(own, run))
         });
         let others = Vec::from_iter(others.copied().map(link)).join(", ");
         let mut assumed = String::new();
@@ -490,4 +490,11 @@ fn list<'t>(texts: impl Iterator<Item = &'t String>) -> String {
 fn preformatted(lines: &[String]) -> String {
     let text = Vec::from_iter(lines.iter().map(|line| escaped(line))).join("\n");
     tables::enclosed("<pre class=\"answers\">", &text, "</pre>")
+}
+
+/// A report can get more findings after a row has copied it.
+fn is_same_run(one: &Report, other: &Report) -> bool {
+    one.scenario == other.scenario
+        && one.started_at == other.started_at
+        && one.evidence == other.evidence
 }
