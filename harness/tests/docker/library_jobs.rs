@@ -129,13 +129,18 @@ async fn tasks_in_a_closed_network_get_a_mock_and_files() {
 async fn tasks_get_a_mock_files_and_a_host_volume_on_nomad_itself() {
     let sandbox = Sandbox::new().await;
     let builder = sandbox.builder().engine_request(find::nomad_engine());
-    let container = get_a_mock_and_files(&sandbox, builder).await;
+    let (cluster, container) = get_a_mock_and_files(&sandbox, builder).await;
     // The client has it, so nothing replaces it.
     let changes = container.changes().concat();
     assert!(!changes.contains("volume"), "{changes}");
+
+    // Nomad does not start without the volume's folder.
+    let client = cluster.agent("client-2").unwrap();
+    cluster.inject(Fault::Wipe, &client).await.unwrap();
+    cluster.heal().await.unwrap();
 }
 
-async fn get_a_mock_and_files(sandbox: &Sandbox, builder: ClusterBuilder) -> Deployment {
+async fn get_a_mock_and_files(sandbox: &Sandbox, builder: ClusterBuilder) -> (Cluster, Deployment) {
     let cluster = builder
         .servers(1)
         .clients(2)
@@ -168,7 +173,7 @@ async fn get_a_mock_and_files(sandbox: &Sandbox, builder: ClusterBuilder) -> Dep
             .unwrap_err();
         assert!(error.to_string().contains(expected), "{error}");
     }
-    container
+    (cluster, container)
 }
 
 async fn tasks_of_processes_reach_a_mock() {

@@ -272,10 +272,11 @@ impl ClusterBuilder {
     /// Gives the clients a copy of a file or folder. `target` is its path there, or the name of a host volume, which all
     /// clients get unless [`ClusterBuilder::host_volume`] names some. It needs Docker.
     pub fn client_files(mut self, target: impl Into<String>, path: impl Into<PathBuf>) -> Self {
-        self.setup
-            .request
-            .client_data
-            .add_files(&target.into(), path.into());
+        // The tests of other packages share clusters, too, and have other working directories.
+        let path = path.into();
+        let path = std::path::absolute(&path).unwrap_or(path);
+        let data = &mut self.setup.request.client_data;
+        data.add_files(&target.into(), path);
         self
     }
 

@@ -67,7 +67,7 @@ impl ClientData {
     }
 
     /// Returns the clients of each host volume. All have one that is only named as the target of files.
-    pub(super) fn all_volumes(&self) -> BTreeMap<String, Vec<String>> {
+    fn all_volumes(&self) -> BTreeMap<String, Vec<String>> {
         let mut volumes = self.volumes.clone();
         for target in self.files.keys().filter(|target| !target.starts_with('/')) {
             let clients = volumes.entry(target.clone());

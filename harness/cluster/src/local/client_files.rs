@@ -4,11 +4,10 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 use std::{fs, io};
 
-use rehearse_nomad::agent_config::{place_of_copy, volume_folder};
+use rehearse_nomad::agent_config::place_of_copy;
 use rehearse_nomad::causes::with_causes;
 
 use super::{ClientData, ClientDataError, LocalCluster};
-use crate::docker::archive;
 use crate::engine::AGENT_USER;
 
 type Error = Box<dyn std::error::Error + Send + Sync>;
@@ -19,16 +18,6 @@ const BYTES_MAX: u64 = 1 << 30;
 impl LocalCluster {
     /// Fills the host volumes and the paths of a new cluster.
     pub(super) async fn provide(&self, data: &ClientData) -> Result<(), ClientDataError> {
-        if self.docker.processes().is_none() {
-            for name in data.all_volumes().into_keys() {
-                // A task may run as any user.
-                let folder = archive::upload(AGENT_USER, &[(&volume_folder(&name), 0o777)], &[]);
-                self.upload_to_clients(folder).await.map_err(|error| {
-                    let why = with_causes(error.as_ref());
-                    ClientDataError::Volume { name, why }
-                })?;
-            }
-        }
         for (target, local) in &data.files {
             self.provide_files(target, local, true).await?;
         }

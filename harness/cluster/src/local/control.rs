@@ -659,7 +659,11 @@ impl LocalTarget for LocalCluster {
     }
 
     async fn wipe(&self, agent: &AgentName) -> Result<(), ControlError> {
-        self.change_data("wipe the data of", agent, "wipe").await
+        const ACTION: &str = "wipe the data of";
+        self.change_data(ACTION, agent, "wipe").await?;
+        let volumes = super::plan::empty_volumes(&self.record.spec, self.plan(agent));
+        let outcome = self.upload(agent, volumes).await;
+        outcome.map_err(self.failed(ACTION, agent))
     }
 
     async fn give_certificate(

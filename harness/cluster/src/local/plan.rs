@@ -19,6 +19,8 @@ use crate::docker::{
 };
 use crate::engine::{AGENT_USER, AgentProgram, BUILT_IN};
 
+/// A task may write to a host volume as any user.
+const VOLUME_MODE: u32 = 0o777;
 /// Ports for the agents' APIs. They are below the range that the kernel uses for outgoing connections
 /// (32768 and above), so that the ports of a stopped cluster are rarely in use when it starts again.
 const PORTS: std::ops::Range<u16> = 21_000..32_000;
@@ -390,8 +392,15 @@ pub(super) fn pack(
     // The data folder is a volume. Only our own images set its owner.
     let mut folders = vec![(CONFIG_DIR, 0o700), (TLS_DIR, 0o700), (DATA_DIR, 0o700)];
     let volumes = agent_config::volume_folders(&record.spec, agent);
-    folders.extend(volumes.iter().map(|folder| (folder.as_str(), 0o755)));
+    folders.extend(volumes.iter().map(|folder| (folder.as_str(), VOLUME_MODE)));
     archive::upload(AGENT_USER, &folders, &files)
+}
+
+/// Returns an archive with the empty folders of an agent's host volumes. Nomad does not start without them.
+pub(super) fn empty_volumes(spec: &ClusterSpec, agent: &AgentPlan) -> bytes::Bytes {
+    let volumes = agent_config::volume_folders(spec, agent);
+    let folders = Vec::from_iter(volumes.iter().map(|folder| (folder.as_str(), VOLUME_MODE)));
+    archive::upload(AGENT_USER, &folders, &[])
 }
 
 pub(super) fn config_path() -> String {
