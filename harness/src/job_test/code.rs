@@ -69,7 +69,7 @@ fn has_path(text: &str, path: &str) -> bool {
         let before = &text[..at];
         let after = &text[at + path.len()..];
         // A plain word is more often something else, as in `driver = "docker"`.
-        let is_path = path.contains(['.', '/']) || before.ends_with('/');
+        let is_path = path.contains(['.', '/']) || before.ends_with('/') || before.ends_with("(\"");
         is_path
             && !before.ends_with(is_in_name)
             && !after.starts_with(is_in_name)
@@ -111,8 +111,11 @@ mod tests {
 
     #[test]
     fn all_of_a_broken_file_counts() {
-        let code = code("resource \"nomad_job\" \"a\" {\n  jobspec = file(\"a.nomad\"");
+        let code = code(
+            "resource \"nomad_job\" \"a\" {\n  motd = file(\"motd\")\n  jobspec = file(\"a.nomad\"",
+        );
         assert!(code.has_job_resource);
         assert!(code.has_path("a.nomad"));
+        assert!(code.has_path("motd"));
     }
 }

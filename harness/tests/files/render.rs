@@ -118,6 +118,7 @@ fn a_command_that_fails_or_misses_jobs_is_reported() {
         ("out --render true", "there is no `out` after `--render`"),
         ("jobs --render cat", "has neither printed nor changed a job"),
         ("jobs --render 'sed s/.N/5/ jobs/api.nomad'", "did not print: `jobs/web.nomad`"),
+        (r#"jobs --render 'printf "a\nK\366ln"'"#, "`--render`: line 2 is not UTF-8"),
         ("jobs", "`rehearse job test --render COMMAND`"),
     ];
     for (options, expected) in cases {

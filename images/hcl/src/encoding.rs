@@ -47,6 +47,13 @@ pub fn decode_with_mark(bytes: &[u8]) -> Result<&str, NotUtf8> {
     Ok(text)
 }
 
+/// Returns what can be searched in a file that may be anything: the parts that are UTF-8, without zeros. So a file of
+/// interest is also found in another encoding, and then rejected.
+pub fn searchable(bytes: &[u8]) -> String {
+    let text: String = bytes.utf8_chunks().map(|chunk| chunk.valid()).collect();
+    without_mark(&text).replace('\0', "")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

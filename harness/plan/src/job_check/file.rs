@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
-use rehearse_hcl::{encoding, without_mark};
+use rehearse_hcl::encoding;
 
 /// The maximum size of a job file, in bytes. Nomad itself has no limit, but large jobs cause problems:
 /// each server stores the job in Raft's log. From 512 KiB on, Raft warns that heartbeats may be late,
@@ -57,16 +57,13 @@ pub fn read(path: &Path) -> Result<String, JobFileReadError> {
     }
 }
 
-/// Returns what can be searched in a file that may be anything: the parts that are UTF-8, without zeros. This finds a
-/// job in another encoding, too, which [`read`] then rejects.
+/// Returns what can be searched in a file that may be anything.
 pub fn searchable_text(path: &Path) -> Option<String> {
     // A pipe may never end.
     if !path.is_file() {
         return None;
     }
-    let bytes = read_bytes(path).ok()?;
-    let text: String = bytes.utf8_chunks().map(|chunk| chunk.valid()).collect();
-    Some(without_mark(&text).replace('\0', ""))
+    Some(encoding::searchable(&read_bytes(path).ok()?))
 }
 
 /// Reads a file as it is.

@@ -40,14 +40,16 @@ impl RenderCommand {
             .and_then(|()| self.output(&directory, WITHIN))
             .map_err(|error| Failure::environment(format!("`--render`: {error}")))?;
 
-        let printed = copy.as_today(&String::from_utf8_lossy(&output.stdout));
         if output.stdout.len() as u64 == OUTPUT_BYTES_MAX {
             return Err(Failure::input("`--render` printed more than 100 MiB"));
         }
         if output.status.success() {
-            return Ok(printed);
+            let printed = rehearse_hcl::encoding::decode(&output.stdout)
+                .map_err(|error| Failure::input(format!("the output of `--render`: {error}")))?;
+            return Ok(copy.as_today(printed));
         }
 
+        let printed = copy.as_today(&String::from_utf8_lossy(&output.stdout));
         let mut reason = copy.as_today(&String::from_utf8_lossy(&output.stderr));
         // Nomad Pack prints its errors to standard output. A job may contain secrets.
         if reason.trim().is_empty() && super::printed::split(&printed).is_empty() {

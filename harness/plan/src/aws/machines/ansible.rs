@@ -26,9 +26,7 @@ fn is_playbook(path: &Path) -> bool {
     {
         return false;
     }
-    let Ok(text) = std::fs::read_to_string(path) else {
-        return false;
-    };
+    let text = rehearse_hcl::encoding::searchable(&std::fs::read(path).unwrap_or_default());
     let has_key = |key: &str| {
         let mut lines = text.lines();
         lines.any(|line| line.trim_start_matches([' ', '-']).starts_with(key))

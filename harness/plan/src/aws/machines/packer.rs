@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use regex::{Captures, regex};
-use rehearse_hcl::encoding::read_text;
+use rehearse_hcl::encoding::{self, read_text};
 use rehearse_hcl::functions::{cleaned, from_json};
 use rehearse_hcl::source::Site;
 use rehearse_hcl::value::Value;
@@ -350,12 +350,14 @@ fn is_searched(path: &Path) -> bool {
 
 /// Reads a template in the old JSON format. Returns `None` for other files, and for the images of other clouds.
 fn read_json_template(path: &Path) -> Result<Option<PackerImage>, UnreadableTemplate> {
-    let text = read_text(path).unwrap_or_default();
-    if !text.contains("\"builders\"") {
+    let bytes = std::fs::read(path).unwrap_or_default();
+    if !encoding::searchable(&bytes).contains("\"builders\"") {
         return Ok(None);
     }
-    match serde_json::from_str(&text) {
-        Ok(written) => Ok(image_of_json(path, text, &written)),
+    let text = encoding::decode(&bytes)
+        .map_err(|error| UnreadableTemplate::at(path, error.line, error))?;
+    match serde_json::from_str(text) {
+        Ok(written) => Ok(image_of_json(path, text.to_owned(), &written)),
         Err(error) => Err(UnreadableTemplate::at(path, error.line(), &error)),
     }
 }
@@ -604,6 +606,19 @@ build {
             assert!(image.is_needed("bash /ops/shared/run.sh") && image.is_needed(""));
             assert!(!image.is_needed("bash /opt/run.sh"));
         }
+    }
+
+    #[test]
+    fn a_template_in_latin_1_is_unreadable() {
+        let root = tempfile::tempdir().unwrap();
+        let text = b"{\"builders\": [],\n\"description\": \"K\xf6ln\"}";
+        std::fs::write(root.path().join("packer.json"), text).unwrap();
+        let templates = PackerTemplates::in_folder(root.path());
+        assert!(
+            templates.unreadable[0]
+                .reason
+                .contains("line 2 is not UTF-8")
+        );
     }
 
     #[test]
