@@ -34,7 +34,6 @@ pub struct ConformanceOptions {
     pub authority: String,
     /// The clients' datacenter.
     pub datacenter: String,
-    /// The region.
     pub region: String,
     /// Factor for all time limits, at least 1. For slow machines and emulated agents.
     pub patience: u32,

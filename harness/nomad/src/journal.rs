@@ -124,7 +124,6 @@ impl<E: NumberedJournalEntry> JournalFile<E> {
         })
     }
 
-    /// Returns the path of the file.
     pub fn path(&self) -> &Path {
         &self.path
     }

@@ -193,7 +193,6 @@ impl fmt::Display for ArgumentType {
 pub struct ScenarioJobText {
     /// The job's name in steps: the file's name without its ending.
     pub name: String,
-    /// The job's ID.
     pub id: String,
     /// The job in HCL, with the values of its variables.
     pub hcl: String,

@@ -39,9 +39,8 @@ use rehearse_scenario::guard::{
     ChangesToUndo, ClusterHealth, ExistingJobs, LEASE, Lease, LeaseError, LeasePurpose,
     LiveRunGuard,
 };
-use rehearse_scenario::inventory;
 use rehearse_scenario::job::{JobName, ScenarioJobs};
-use rehearse_scenario::runner;
+use rehearse_scenario::{inventory, runner};
 
 pub use self::heal::{
     HealOutcome, heal_by_address, heal_on_aws, to_undo_by_address, to_undo_on_aws,

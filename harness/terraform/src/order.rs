@@ -10,8 +10,7 @@ use hcl_edit::structure::Block;
 use hcl_edit::visit::{Visit, visit_block, visit_for_expr, visit_traversal};
 use rehearse_hcl::eval::EvalError;
 use rehearse_hcl::source::Site;
-use rehearse_hcl::value::Value;
-use rehearse_hcl::value::Why;
+use rehearse_hcl::value::{Value, Why};
 
 use super::definition::{DeclaredItem, ModuleDefinition, ResourceId};
 use super::resource::provisions_others;

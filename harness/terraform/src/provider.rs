@@ -68,7 +68,6 @@ impl Providers {
         self
     }
 
-    /// Returns the address of a provider.
     pub(super) fn address(&self, name: &str) -> String {
         let known = self.addresses.get(name);
         known.cloned().unwrap_or_else(|| name.to_owned())

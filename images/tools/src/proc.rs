@@ -6,9 +6,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ProcessStat {
-    /// The parent process.
     pub parent: i32,
-    /// Its process group.
     pub group: i32,
     /// `Z` means that it is a zombie: it has ended.
     pub state: char,

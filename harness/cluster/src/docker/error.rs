@@ -33,7 +33,6 @@ pub enum DockerErrorKind {
 }
 
 impl DockerErrorKind {
-    /// Returns an error of this kind.
     pub(crate) fn error(
         self,
         action: &'static str,

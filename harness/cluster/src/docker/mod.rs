@@ -32,13 +32,11 @@ use tokio::io::{AsyncRead, AsyncWrite, Join};
 
 pub use self::error::{DockerError, DockerErrorKind, EngineSaid};
 
-pub use connect::is_absent;
-pub use connect::{ConnectError, Origin, connect, is_named};
+pub use connect::{ConnectError, Origin, connect, is_absent, is_named};
 pub(crate) use connect::{DaemonAddress, daemon_address};
 pub use live::Docker;
 pub use login::RegistryLogin;
-pub(crate) use subnets::free_subnets;
-pub(crate) use subnets::{PREFIX as NETWORK_BITS, free_in_range, free_loopback};
+pub(crate) use subnets::{PREFIX as NETWORK_BITS, free_in_range, free_loopback, free_subnets};
 pub use subnets::{SubnetTaken, UsedAddresses};
 
 /// Labels of a Docker object.
@@ -126,7 +124,6 @@ pub enum NetworkAttachment {
     None,
     /// A network, at a fixed address.
     Network {
-        /// The network's ID.
         id: String,
         address: Ipv4Addr,
         /// A second address, from 169.254.0.0/16. Containers with such an address can reach each other
@@ -264,9 +261,7 @@ pub struct ContainerLimits {
 pub struct ContainerExit {
     /// The container's name.
     pub container: String,
-    /// The container's labels.
     pub labels: Labels,
-    /// Exit code.
     pub code: i64,
 }
 

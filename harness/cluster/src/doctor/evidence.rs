@@ -69,7 +69,6 @@ pub enum Trial {
 pub struct Containers {
     /// A container without extra privileges.
     pub usual: Trial,
-    /// A privileged container.
     pub privileged: Trial,
     /// For each capability, a container with only this one added.
     pub capabilities: Vec<(&'static str, Trial)>,

@@ -12,5 +12,4 @@ mod repair;
 
 pub use probe::{ProbeError, probe};
 pub use repair::DockerHostKind;
-pub(crate) use repair::qemu_name;
-pub(crate) use repair::repair_command;
+pub(crate) use repair::{qemu_name, repair_command};

@@ -65,11 +65,9 @@ pub(crate) use license::license;
 pub use license::{License, LicenseError};
 pub use release::{ReleaseError, ReleaseSource};
 pub use tested::DEFAULT_VERSION;
-pub(crate) use tested::{TESTED, tested_text};
-pub(crate) use tested::{have_run, tested_instead_of};
-pub use upgrade_program::UpgradeProgram;
+pub(crate) use tested::{TESTED, have_run, tested_instead_of, tested_text};
 pub(crate) use upgrade_program::next_of;
-pub use upgrade_program::unsupported as unsupported_upgrade;
+pub use upgrade_program::{UpgradeProgram, unsupported as unsupported_upgrade};
 
 /// How long a program of this machine may take to answer, unless the user allows more.
 const ANSWER_MAX: Duration = Duration::from_secs(20);

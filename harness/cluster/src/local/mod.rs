@@ -332,7 +332,6 @@ impl LocalCluster {
         &self.record
     }
 
-    /// Returns the cluster's folder.
     pub fn folder(&self) -> &ClusterFolder {
         &self.folder
     }

@@ -181,7 +181,6 @@ impl ProcessRuntime {
         Ok(())
     }
 
-    /// Reports the end of the process.
     fn report_end(&self, mut supervisor: Child, held: AgentProcess, plan: StoredProcess) {
         let deaths = self.deaths.clone();
         tokio::spawn(async move {

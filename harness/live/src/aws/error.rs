@@ -38,7 +38,6 @@ pub enum AwsError {
         status: u16,
         /// AWS's error code, e.g. `UnauthorizedOperation`.
         code: String,
-        /// AWS's message.
         message: String,
         /// The number of attempts.
         tries: u32,

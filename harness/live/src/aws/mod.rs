@@ -138,7 +138,6 @@ impl AwsClient {
         })
     }
 
-    /// Returns the region of this client.
     pub(crate) fn region(&self) -> &str {
         &self.region
     }

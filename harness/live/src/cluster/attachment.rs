@@ -12,11 +12,8 @@ use serde_json::Value;
 /// A cluster on AWS, as Terraform's outputs describe it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AwsClusterDescription {
-    /// Its name.
     pub name: String,
-    /// The region of AWS.
     pub aws_region: String,
-    /// Version of Nomad.
     pub nomad_version: String,
     /// The tag of all its machines. Machines without it are never changed. It is empty if they were found in a
     /// state instead.
@@ -30,9 +27,7 @@ pub struct AwsClusterDescription {
 /// An agent with its machine.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AttachedAgent {
-    /// Its name.
     pub name: AgentName,
-    /// Its role.
     pub role: Role,
     /// The ID of the machine.
     pub instance_id: String,
@@ -47,7 +42,6 @@ pub struct ApiCredentialFiles {
     pub ca_file: PathBuf,
     /// The operator's certificate.
     pub cert_file: PathBuf,
-    /// Its key.
     pub key_file: PathBuf,
     /// The management token.
     pub token_file: PathBuf,

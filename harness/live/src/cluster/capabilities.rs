@@ -33,7 +33,6 @@ pub struct MachineCapabilities {
 
 /// An autoscaling group.
 pub struct AutoscalingGroup {
-    /// Its name.
     pub name: String,
     /// Whether it replaces a machine that fails a load balancer's check, if that is known.
     pub follows_balancer: Option<bool>,

@@ -265,11 +265,9 @@ fn row(machine: &AgentMachine) -> Row {
 /// A row of the table.
 #[derive(Clone, Debug, Serialize)]
 pub struct Row {
-    /// The agent.
     pub agent: String,
     /// The machine.
     pub instance_id: String,
-    /// Its state.
     pub state: String,
     /// Its private address.
     pub private_ip: String,

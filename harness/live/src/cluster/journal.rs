@@ -69,7 +69,6 @@ pub struct MachineJournalEntry {
     pub number: u64,
     /// The time, UTC.
     pub at: String,
-    /// The agent.
     pub agent: AgentName,
     /// The machine.
     pub instance_id: String,

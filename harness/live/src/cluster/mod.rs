@@ -63,7 +63,6 @@ pub enum ApiConnectError {
     /// A machine does not run, so it has no address at which it answers.
     #[error("`{agent}` cannot be reached (its machine is {state})")]
     NoAddress {
-        /// The agent.
         agent: AgentName,
         /// The state of its machine.
         state: String,
@@ -143,7 +142,6 @@ impl LiveCluster {
         self.nomad.samples.without_python = self.abilities.without_python.clone();
     }
 
-    /// Returns the machines.
     pub(crate) fn machines(&self) -> &LiveMachines {
         &self.machines
     }

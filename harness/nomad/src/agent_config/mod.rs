@@ -39,10 +39,10 @@ pub use adopted::substitutions;
 pub use client_data::{is_copy, place_of_copy, volume_folder, volume_setting};
 pub use forced::AdoptedAgent;
 use hcl::{Tree, expression, list, quote};
-pub use key_fault::doubt;
-pub use key_fault::{KeyFault, KeyFaultKind, fault};
-pub use reported::{ReportedConfig, parse_agent_self};
-pub use reported::{format_duration, is_reported, remove_reported};
+pub use key_fault::{KeyFault, KeyFaultKind, doubt, fault};
+pub use reported::{
+    ReportedConfig, format_duration, is_reported, parse_agent_self, remove_reported,
+};
 pub(crate) use unusable::{FEWER_CORES, SMALLER_CLIENTS, plain, why_left_out};
 
 /// Folder of the configuration file in a container. Nomad's packages use the same one.

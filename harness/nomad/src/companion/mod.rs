@@ -11,8 +11,7 @@ use serde::Serialize;
 use serde_json::Value;
 
 pub use self::consul::consul_leader;
-pub use self::vault::{AUDIENCE, AUTH_PATH, ROLE};
-pub use self::vault::{SecretError, Store};
+pub use self::vault::{AUDIENCE, AUTH_PATH, ROLE, SecretError, Store};
 use crate::client::{Api, ApiError, Exchange, Token, segment};
 use crate::spec::{AgentName, AgentPlan, Role};
 

@@ -196,7 +196,6 @@ impl AgentDirectory {
             .filter(move |entry| entry.info.role == role)
     }
 
-    /// Returns the servers.
     pub fn servers(&self) -> impl Iterator<Item = &AgentWithApi> {
         self.of_role(Role::Server)
     }

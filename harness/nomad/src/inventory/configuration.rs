@@ -24,7 +24,6 @@ pub struct Configuration {
 pub struct Configured {
     /// Server or client.
     pub role: Role,
-    /// Their names.
     pub names: Vec<AgentName>,
     /// The settings, including the defaults that Nomad reports, by their keys, e.g. `server.heartbeat_grace`.
     /// A missing key is not set, or does not exist in this version.

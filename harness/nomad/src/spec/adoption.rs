@@ -119,13 +119,9 @@ impl Cloud {
 pub struct CloudMachine {
     /// The agent on it.
     pub agent: AgentName,
-    /// Its type.
     pub instance_type: String,
-    /// Its image.
     pub image: String,
-    /// Its zone.
     pub zone: String,
-    /// Its tags.
     pub tags: BTreeMap<String, String>,
     /// Whether its metadata service is enabled.
     pub metadata: bool,
@@ -250,9 +246,7 @@ pub struct Filter {
 pub struct Ports {
     /// The protocol.
     pub transport: Transport,
-    /// The first port.
     pub first: u16,
-    /// The last port.
     pub last: u16,
 }
 
@@ -283,9 +277,7 @@ pub fn is_closed(lines: &[String], from: Role, to: Role, port: u16) -> bool {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Transport {
-    /// TCP.
     Tcp,
-    /// UDP.
     Udp,
 }
 
@@ -307,7 +299,6 @@ impl Transport {
 pub struct Adopted {
     /// Its original name.
     pub name: AgentName,
-    /// Its role.
     pub role: Role,
     /// Whether it is both a server and a client.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -330,7 +321,6 @@ pub struct Adopted {
 pub struct AdoptedSetting {
     /// Its dotted path, e.g. `plugin.raw_exec.config.enabled`.
     pub key: String,
-    /// Its value.
     pub value: serde_json::Value,
     /// The file and line that set it.
     pub place: String,

@@ -58,9 +58,7 @@ impl fmt::Display for AgentName {
 /// A planned agent. All of this is known before anything starts.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct AgentPlan {
-    /// Its name.
     pub name: AgentName,
-    /// Its role.
     pub role: Role,
     /// Its region; `None` for the first region.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -23,8 +23,7 @@ pub use self::agent::{AgentName, AgentPlan, Role};
 pub use self::arch::{Arch, ArchError};
 pub use self::data_size::{DataSize, DataSizeError};
 pub use self::pull::{Pull, PullError};
-pub use self::subnet::parse_network;
-pub use self::subnet::{Subnet, SubnetError};
+pub use self::subnet::{Subnet, SubnetError, parse_network};
 pub use self::validation::{SpecError, SpecProblem};
 
 /// Port of the HTTP API (`nomad/config.go`: 4646).

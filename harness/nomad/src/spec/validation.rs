@@ -168,10 +168,7 @@ pub enum SpecProblem {
         "invalid cluster name `{name}`: use 1 to {NAME_LEN_MAX} lower-case letters, digits and `-`, \
          but no `-` at the beginning or end"
     )]
-    Name {
-        /// The name.
-        name: String,
-    },
+    Name { name: String },
     /// Only odd numbers of servers are useful, because servers vote.
     #[error("invalid number of servers `{servers}`: expected 1, 3 or 5{}", why_not(*servers))]
     Servers {
@@ -202,19 +199,13 @@ pub enum SpecProblem {
         "invalid region `{region}`: use 1 to 63 letters, digits and `-` \
          (it is a DNS label in certificates)"
     )]
-    Region {
-        /// The region.
-        region: String,
-    },
+    Region { region: String },
     /// The name of an additional region is invalid or used twice.
     #[error(
         "invalid additional region `{region}`: use 1 to {FURTHER_REGION_LEN_MAX} lower-case letters, digits and \
          `-`, but no `-` at the beginning or end, and each region only once (its agents' names begin with it)"
     )]
-    FurtherRegion {
-        /// The region.
-        region: String,
-    },
+    FurtherRegion { region: String },
     /// There are too many regions.
     #[error("too many regions: {regions} in addition to the first, expected at most {most}")]
     Regions {
@@ -228,10 +219,7 @@ pub enum SpecProblem {
         "invalid datacenter `{datacenter}`: use 1 to 128 letters, digits, `-`, `_` \
          and `.`"
     )]
-    Datacenter {
-        /// The datacenter.
-        datacenter: String,
-    },
+    Datacenter { datacenter: String },
 }
 
 impl SpecProblem {

@@ -26,7 +26,6 @@ pub enum TimelineEventKind {
     RunEnded,
     /// A step began.
     StepStarted,
-    /// A step passed.
     StepPassed,
     /// A step failed: a condition was not met.
     StepFailed,
@@ -76,7 +75,6 @@ pub struct TimelineEvent {
     /// The agent that it concerns, if any.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub agent: Option<AgentName>,
-    /// Its kind.
     pub kind: TimelineEventKind,
     /// Its description.
     pub detail: String,

@@ -27,7 +27,6 @@ pub enum ReportedAgentState {
 /// A period in which an agent had the same state.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct AgentStatePeriod {
-    /// The agent.
     pub agent: AgentName,
     /// Its state.
     pub standing: ReportedAgentState,

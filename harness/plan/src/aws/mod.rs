@@ -53,9 +53,9 @@ pub(crate) use self::network::joining::{
     JoinProblem, is_join, isolated_agents, wrong_server_count,
 };
 pub use self::network::joining::{join_problems, joined_by_script};
-pub(crate) use self::network::permissions::distrusts_ec2;
-pub(crate) use self::network::permissions::may_not_describe;
-pub(crate) use self::network::permissions::{place_of_policy, reads_all_parameters};
+pub(crate) use self::network::permissions::{
+    distrusts_ec2, may_not_describe, place_of_policy, reads_all_parameters,
+};
 pub use self::network::subnets::PossibleSubnet;
 pub use self::roles::other_programs::sets_up_nomad;
 pub use self::secrets::add_secrets_of_user_data;

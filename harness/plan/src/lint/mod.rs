@@ -38,8 +38,7 @@ use self::subject::Subject;
 use crate::aws::AwsCluster;
 use crate::lists::joined;
 
-pub use self::format::folded;
-pub use self::format::{sarif, text};
+pub use self::format::{folded, sarif, text};
 pub use self::obstacles::{JoinObstacle, JoinObstacleKind, obstacles};
 pub use self::unknown::OUTDATED;
 

@@ -39,7 +39,6 @@ pub(super) struct FoundVersion {
 }
 
 impl FoundVersion {
-    /// Returns the version with its edition.
     pub(super) fn with_edition(&self) -> Version {
         let edition = if self.enterprise { "ent" } else { "" };
         Version {

@@ -24,7 +24,6 @@ use crate::probe::leader;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum AgentSelector {
-    /// The leader.
     Leader,
     /// A random server that is not the leader.
     Follower,
@@ -44,20 +43,17 @@ pub enum AgentSelector {
     Named(Vec<AgentName>),
     /// The client that runs the first running allocation of a job.
     NodeRunning {
-        /// The job.
         job: String,
     },
     /// The current agent of a `for_each`.
     Each,
     /// The agents that were chosen by the last step that chose any.
     Last,
-    /// Consul's leader.
     ConsulLeader,
     /// The smallest random majority of Consul's servers that has its leader.
     ConsulMajority,
     /// The Consul agent on the client that [`Self::NodeRunning`] chooses.
     ConsulBeside {
-        /// The job.
         job: String,
     },
     /// The Vault server.
@@ -293,7 +289,6 @@ pub enum PickError {
     /// The job has no running allocation.
     #[error("no running allocation of `{job}`: {seen}")]
     RunsNowhere {
-        /// The job.
         job: String,
         /// The states of its allocations.
         seen: String,

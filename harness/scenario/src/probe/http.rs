@@ -36,12 +36,7 @@ pub enum GetError {
     TimedOut(Duration),
     /// The status was not 200.
     #[error("HTTP {status}: {body}")]
-    Status {
-        /// The status.
-        status: u16,
-        /// The body.
-        body: String,
-    },
+    Status { status: u16, body: String },
 }
 
 /// Why a request to a task did not get the expected response.

@@ -70,7 +70,6 @@ impl Probe for OwnJobProbe {
 pub struct AnswersProbe {
     /// The service.
     pub endpoint: Box<ServiceEndpoint>,
-    /// The request.
     pub request: HttpCheck,
 }
 

@@ -42,8 +42,7 @@ pub use markdown::markdown_summary;
 pub use rehearse_nomad::inventory::{
     AgentReport, Answer, Configuration, Configured, NotRead, ranges,
 };
-pub use text::live_line;
-pub use text::terminal_summary;
+pub use text::{live_line, terminal_summary};
 pub use verdict::Verdict;
 
 /// The version of the format of `result.json`. It is increased when a field is removed or changes its
@@ -76,7 +75,6 @@ pub struct StepReport {
     pub number: usize,
     /// A description of the step.
     pub step: String,
-    /// Its verdict.
     pub verdict: Verdict,
     /// What was observed at the end.
     pub seen: String,

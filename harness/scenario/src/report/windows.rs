@@ -6,7 +6,6 @@ use rehearse_nomad::timeline::{AgentStatePeriod, ReportedAgentState, Timeline, T
 /// A fault on an agent, from its injection until it was healed.
 #[derive(Clone, Debug, PartialEq)]
 pub struct FaultWindow {
-    /// The agent.
     pub agent: AgentName,
     /// The fault, as described in its event.
     pub fault: String,

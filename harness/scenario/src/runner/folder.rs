@@ -82,7 +82,6 @@ impl ReportFolder {
         Self { earlier, ..self }
     }
 
-    /// Returns the path.
     pub(crate) fn path(&self) -> &Path {
         &self.path
     }

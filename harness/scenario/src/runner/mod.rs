@@ -65,8 +65,9 @@ pub use machine::{BusyWatch, HostProblems};
 pub use recording::RunRecording;
 pub use request::{ClusterFate, RunRequest, TestInputs};
 pub use traffic::WatchedTraffic;
-pub use undo::UndoScope;
-pub use undo::{UndoOutcome, machine_faults_by_hand, undo_except, undo_jobs, undo_leftovers};
+pub use undo::{
+    UndoOutcome, UndoScope, machine_faults_by_hand, undo_except, undo_jobs, undo_leftovers,
+};
 
 use machine::LoadMeter;
 use observe::Observer;

@@ -215,7 +215,6 @@ pub struct ScenarioSource {
     pub name: String,
     /// The file's name in messages.
     pub file: String,
-    /// Its text.
     pub text: String,
     /// Its folder; `None` for built-in scripts.
     pub folder: Option<PathBuf>,
@@ -227,7 +226,6 @@ pub enum LibraryError {
     /// The file, or the folder with scripts, cannot be read.
     #[error("cannot read `{}`", path.display())]
     Read {
-        /// The path.
         path: PathBuf,
         /// The cause.
         #[source]

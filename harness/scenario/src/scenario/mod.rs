@@ -34,12 +34,11 @@ pub use incident::RealIncident;
 pub(crate) use job_file::job_id;
 pub use library::{
     APP, APP_SCENARIOS, JOB_RESTART, JOB_ROLLOUT, JOB_START, JOB_TEMPLATE, LEADER_FAILOVER,
-    is_built_in_job, left_out, script_names, valid,
+    LibraryError, ScenarioSource, built_in, built_in_scripts, chosen, is_built_in_job, left_out,
+    script_names, scripts, valid,
 };
-pub use library::{LibraryError, ScenarioSource, built_in, built_in_scripts, chosen, scripts};
 pub use problem::{ScenarioProblem, ScriptError};
-pub use script::ParsedScript;
-pub use script::read;
+pub use script::{ParsedScript, read};
 pub use variables::ScenarioVariable;
 
 /// The ending of a script's file name.

@@ -15,12 +15,10 @@ use super::value::kind_of;
 /// A variable of a script.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ScenarioVariable {
-    /// Its name.
     pub name: String,
     /// Its type: `string`, `number`, `bool` or `duration`.
     #[serde(rename = "type")]
     pub of: String,
-    /// Its description.
     pub description: String,
     /// Its current value: the given one or the default; `None` if that is invalid.
     pub value: Option<Json>,

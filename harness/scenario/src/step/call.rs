@@ -131,7 +131,6 @@ pub enum ClientCertificateChoice {
     None,
     /// A certificate of another authority.
     Foreign,
-    /// An expired certificate.
     Expired,
     /// A certificate of the cluster's authority for another region.
     OtherRegion,

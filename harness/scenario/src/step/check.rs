@@ -71,7 +71,6 @@ pub(super) const FORM: StepSyntax = StepSyntax {
 pub enum CheckPhase {
     /// Before the fault.
     Before,
-    /// After it.
     After,
 }
 

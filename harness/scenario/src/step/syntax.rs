@@ -77,7 +77,6 @@ pub enum ArgumentDependency {
 pub enum BlockLabel {
     /// A probe with its arguments.
     Probe(Condition),
-    /// A fault.
     Fault(Fault),
     /// A workload with its arguments.
     Workload(Workload),

@@ -65,7 +65,6 @@ pub enum Workload {
     },
     /// Sends requests to the healthy instances of a job in turn.
     Load {
-        /// The job.
         job: String,
         /// The label of the port.
         port: String,
@@ -77,7 +76,6 @@ pub enum Workload {
     },
     /// Sends requests to a service of the user, like its own health check.
     Service {
-        /// The service.
         service: OwnService,
         /// Requests per second.
         rate: u32,
@@ -90,10 +88,7 @@ pub enum Workload {
     /// Asks every server for its Raft term, and checks that no term has two leaders.
     TermWatch,
     /// Checks during a rollout that a job's allocations keep to its `update` block.
-    Rollout {
-        /// The job.
-        job: String,
-    },
+    Rollout { job: String },
 }
 
 impl Workload {

@@ -187,7 +187,6 @@ impl ModuleInstance {
         Some(eval_or_unknown(&region.value, origin, &self.scope()))
     }
 
-    /// Returns an output of this module.
     pub(super) fn output(&self, name: &str) -> Option<Value> {
         let declared = self.definition.outputs.get(name)?;
         let (value, origin) = declared.argument("value")?;

@@ -212,7 +212,6 @@ impl CheckRunner {
         }
     }
 
-    /// Runs the check once.
     async fn run_once(&self) -> CheckResult {
         let nanos = u64::try_from(self.check.timeout).unwrap_or(0);
         let answer = tokio::time::timeout(Duration::from_nanos(nanos), self.probe()).await;

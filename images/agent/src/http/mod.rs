@@ -67,8 +67,7 @@ pub(crate) use context::{
     AgentInfo, ClientContext, Context, Forward, ForwardError, Forwarded, Settings,
 };
 pub(crate) use gate::gate;
-pub(crate) use gossip::force_leave;
-pub(crate) use gossip::gossip_rpc;
+pub(crate) use gossip::{force_leave, gossip_rpc};
 pub(crate) use reply::ApiError;
 
 /// Header that marks responses of the simulator.

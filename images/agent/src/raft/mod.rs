@@ -25,8 +25,7 @@ use openraft::error::Fatal;
 use uuid::Uuid;
 
 pub(crate) use replica::{RaftSettings, Replica, ReplicaError};
-pub(crate) use routes::servers_only;
-pub(crate) use routes::{RaftStatus, routes};
+pub(crate) use routes::{RaftStatus, routes, servers_only};
 pub(crate) use store::Store;
 
 use crate::consensus::ConsensusError;

@@ -10,11 +10,10 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures::future::join_all;
-use openraft::Vote;
 use openraft::error::Fatal;
 use openraft::raft::SnapshotResponse;
 use openraft::storage::Snapshot;
-use openraft::{BasicNode, RaftMetrics};
+use openraft::{BasicNode, RaftMetrics, Vote};
 use uuid::Uuid;
 
 use super::network::pack;

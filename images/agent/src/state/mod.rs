@@ -19,8 +19,7 @@ use rehearse_jobspec::types::{
 };
 use serde::{Deserialize, Serialize};
 
-pub(crate) use archive::is_of_nomad;
-pub(crate) use archive::{ArchiveError, ArchiveMeta, pack, unpack, unwrap, wrap};
+pub(crate) use archive::{ArchiveError, ArchiveMeta, is_of_nomad, pack, unpack, unwrap, wrap};
 pub(crate) use command::{Applied, Command, DrainChange, Plan};
 pub(crate) use evals::Evals;
 

@@ -17,8 +17,6 @@ use super::language::{Language, TERRAFORM};
 use super::limits::Size;
 use super::loops::for_value;
 use super::number::Number;
-use super::operators;
-use super::outdated;
 use super::provenance::Provenance;
 use super::render::{heredoc, render, render_parsed};
 use super::source::{Code, Origin, Site, SyntaxError};
@@ -26,6 +24,7 @@ use super::template::Style;
 use super::traversal::{root, traverse};
 use super::unify::unify;
 use super::value::{Value, Why};
+use super::{operators, outdated};
 
 /// An expression that Terraform also refuses, or that is not supported here.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

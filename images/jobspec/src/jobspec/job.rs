@@ -1,10 +1,8 @@
 //! Reads `job` and `group` blocks.
 
-use super::UnsimulatedPart;
-use super::launch;
 use super::policies::{self, PartialUpdate};
 use super::reader::BlockReader;
-use super::{services, task};
+use super::{UnsimulatedPart, launch, services, task};
 use crate::types::{Job, JobType, MigrateStrategy, ReschedulePolicy, RestartPolicy, TaskGroup};
 
 /// Values that groups inherit from their job.

@@ -48,8 +48,10 @@ pub use types::Type;
 pub use unsaid::OmittedFields;
 pub use unset::placeholder_values;
 pub use unsimulated::UnsimulatedPart;
-pub use validate::{DISK_MB, located_refusals};
-pub use validate::{JobFileBlock, Refusal, escapes, ports, releases, stored_weight, validate};
+pub use validate::{
+    DISK_MB, JobFileBlock, Refusal, escapes, located_refusals, ports, releases, stored_weight,
+    validate,
+};
 pub use variables::{Values, ValuesFile};
 
 /// An error in a job file.
@@ -61,7 +63,6 @@ pub struct JobspecError {
     /// Column, from 1.
     pub column: usize,
     pub message: String,
-    /// The kind of the error.
     pub kind: Problem,
 }
 

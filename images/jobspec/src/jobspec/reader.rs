@@ -105,7 +105,6 @@ pub(super) struct BlockReader<'r> {
     reader: &'r Reader<'r>,
     /// The names of the surrounding blocks and its own. For the file, only `file`.
     path: Vec<&'r str>,
-    /// Labels of the block.
     labels: Vec<String>,
     offset: usize,
     body: &'r Body,

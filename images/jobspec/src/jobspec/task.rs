@@ -1,9 +1,7 @@
 //! Reads `task` blocks.
 
-use super::UnsimulatedPart;
-use super::policies;
 use super::reader::BlockReader;
-use super::services;
+use super::{UnsimulatedPart, policies, services};
 use crate::types::{
     DispatchPayload, Hook, Lifecycle, Network, Port, Resources, RestartPolicy, Task, Template,
 };

@@ -3,11 +3,10 @@
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::functions;
 use super::survey::Survey;
 use super::syntax::{Command, Kind, Node, Operand, Pipe};
 use super::value::Value;
-use super::{Answers, Question};
+use super::{Answers, Question, functions};
 
 /// The maximum number of steps in a template. This stops templates that call themselves.
 const MAX_STEPS: usize = 100_000;

@@ -24,11 +24,7 @@ pub enum EngineError {
     Unreachable(String),
     /// The engine refused the request.
     #[error("{message}")]
-    Refused {
-        status: StatusCode,
-        /// The engine's message.
-        message: String,
-    },
+    Refused { status: StatusCode, message: String },
 }
 
 impl EngineError {

@@ -2,10 +2,9 @@
 //! ended for any reason. Then it ends all agents of the run and removes their folders, unless the run
 //! should outlive them.
 
-use std::fs;
-use std::io;
 use std::path::Path;
 use std::process::ExitCode;
+use std::{fs, io};
 
 use super::{AgentProcess, CLUSTER, ENDED, KEPT, remove_groups, remove_short_alloc_dirs};
 

@@ -32,13 +32,11 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 
 pub use alloc_dirs::{ensure_short_alloc_dir, remove_short_alloc_dirs, short_alloc_dir};
-pub use groups::make_group;
-pub use groups::{GROUPS, group_folders, groups, remove_groups};
+pub use groups::{GROUPS, group_folders, groups, make_group, remove_groups};
 pub(crate) use guard::guard;
 pub use namespaces::HOLDER;
 pub(crate) use namespaces::namespaces;
-pub(crate) use supervise::SUPERVISOR;
-pub(crate) use supervise::{end_with_supervisor, supervise};
+pub(crate) use supervise::{SUPERVISOR, end_with_supervisor, supervise};
 
 use crate::proc::{ProcessHandle, ProcessStat};
 

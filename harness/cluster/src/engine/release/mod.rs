@@ -33,8 +33,7 @@ use crate::engine::DEFAULT_VERSION;
 pub(crate) use catalog::last_patches;
 pub use catalog::{Unavailable, available, is_known, nearest, newest};
 pub use download::DownloadError;
-pub(crate) use download::ReleaseClient;
-pub(crate) use download::shown as printable;
+pub(crate) use download::{ReleaseClient, shown as printable};
 #[cfg(not(feature = "openpgp"))]
 use no_signature as signature;
 pub use signature::SignatureError;

@@ -21,12 +21,12 @@ use rehearse_nomad::environment::Environment;
 use rehearse_nomad::spec::ClusterSpec;
 use tokio::sync::{Notify, OnceCell};
 
-use super::as_written;
 use super::folder::{ClusterFolder, ClusterRecord, StateRoot};
 use super::plan::Common;
-use super::reaper;
 use super::snapshot::SnapshotError;
-use super::{CloseError, ClusterRequest, ClusterRoute, LocalCluster, RelayContainer};
+use super::{
+    CloseError, ClusterRequest, ClusterRoute, LocalCluster, RelayContainer, as_written, reaper,
+};
 use crate::docker::{AgentRuntime, labels};
 use crate::engine::EngineError;
 use crate::process;

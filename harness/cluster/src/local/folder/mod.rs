@@ -108,7 +108,6 @@ pub struct ClusterFolder {
 }
 
 impl ClusterFolder {
-    /// Returns the cluster's name.
     pub fn name(&self) -> &str {
         &self.name
     }

@@ -70,12 +70,10 @@ impl ClusterFolder {
         path.exists().then(|| self.read_text(&path)).transpose()
     }
 
-    /// Writes the gossip key.
     pub(crate) fn write_gossip_key(&self, key: &str) -> Result<(), ClusterFolderError> {
         private_file(&self.path.join("gossip.key"), key)
     }
 
-    /// Reads the gossip key.
     pub(crate) fn read_gossip_key(&self) -> Result<String, ClusterFolderError> {
         self.read_text(&self.path.join("gossip.key"))
     }

@@ -44,16 +44,10 @@ pub enum MachineError {
     },
     /// This can only be done with Nomad's API.
     #[error("the node of `{agent}` can only be made eligible by Nomad")]
-    ByNomad {
-        /// The agent.
-        agent: AgentName,
-    },
+    ByNomad { agent: AgentName },
     /// A terminated machine cannot be started again.
     #[error("`{agent}` was terminated, which cannot be undone here")]
-    Terminated {
-        /// The agent.
-        agent: AgentName,
-    },
+    Terminated { agent: AgentName },
 }
 
 impl MachineError {

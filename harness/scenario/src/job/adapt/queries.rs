@@ -16,7 +16,6 @@ use super::{Assumption, Changes, ClusterFeatures, FittedJob, JobSettingPath, has
 pub(crate) struct TemplateQuery<'j> {
     pub(crate) call: Call,
     pub(crate) template: Arc<Template>,
-    /// The template's block.
     pub(crate) block: JobSettingPath,
     pub(crate) group: &'j str,
     pub(crate) task: &'j Value,

@@ -268,7 +268,6 @@ jobs.len()));
 }
 
 impl StoredJob {
-    /// Returns its groups.
     pub(super) fn groups(&self) -> &[Value] {
         list(&self.stored, "TaskGroups")
     }

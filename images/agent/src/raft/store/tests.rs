@@ -2,8 +2,7 @@
 
 use std::path::PathBuf;
 
-use openraft::EntryPayload;
-use openraft::LeaderId;
+use openraft::{EntryPayload, LeaderId};
 
 use super::*;
 use crate::state::Command;
