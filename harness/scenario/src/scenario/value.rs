@@ -11,7 +11,7 @@ use rehearse_hcl::eval::{EvalError, Found, Names, Scope, eval, fault};
 use rehearse_hcl::functions::from_json;
 use rehearse_hcl::language::SCENARIOS;
 use rehearse_hcl::source::{Origin, Site, Source};
-use rehearse_hcl::value::{Value, Why};
+use rehearse_hcl::value::Why;
 use rehearse_nomad::spelling::suggest;
 use serde_json::{Map, Value as Json};
 

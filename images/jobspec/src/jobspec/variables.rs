@@ -10,7 +10,6 @@ use hcl_edit::structure::{Attribute, Block, Body};
 use rehearse_hcl::eval::{EvalError, Found, Names, Scope, eval, fault};
 use rehearse_hcl::language::JOB_VALUES;
 use rehearse_hcl::source::{Origin, Site, Source};
-use rehearse_hcl::value as hcl_value;
 
 use super::eval::Evaluator;
 use super::kinds::VariableType;
