@@ -89,8 +89,7 @@ pub struct BootOptions {
 /// A machine whose user data can be run.
 #[derive(Clone, Debug)]
 pub struct BootableMachine {
-    pub name: String,
-    /// Its name in the output. It is longer than `name` if other machines have the same name.
+    /// Its name in the output. It is longer if other machines have the same name.
     pub label: String,
     pub user_data: String,
     /// Values that must not be printed.
@@ -99,8 +98,6 @@ pub struct BootableMachine {
     pub arch: String,
     /// Its AWS region.
     pub region: String,
-    /// Its availability zone.
-    pub zone: String,
     /// The answers of the shims, by their path below `/rehearse`.
     pub answers: BTreeMap<String, String>,
     /// Other changes to the machine, e.g. by provisioners.

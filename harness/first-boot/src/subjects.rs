@@ -55,13 +55,11 @@ pub(crate) fn subjects_and_skipped(
             sh_and_awk(machine, image.as_deref()).to_owned(),
         );
         let subject = BootableMachine {
-            name: machine.label().clone(),
             label: label(cluster, machine),
             user_data: rendered(&user_data, machine, &answers),
             secrets: cluster.secrets.clone(),
             arch: machine.arch.unwrap_or(Arch::Amd64).to_string(),
             region: cluster_answers.region(machine).to_owned(),
-            zone: machine.zone(cluster_answers.region(machine)),
             answers,
             setup: machine.setup.clone(),
             image,

@@ -69,13 +69,11 @@ mod tests {
     #[test]
     fn the_name_of_a_file_determines_its_role() {
         let subject = BootableMachine {
-            name: "node-1".to_owned(),
             label: "node-1".to_owned(),
             user_data: String::new(),
             secrets: RunSecrets::default(),
             arch: "amd64".to_owned(),
             region: "us-east-1".to_owned(),
-            zone: "us-east-1a".to_owned(),
             answers: [("own/count".to_owned(), "3".to_owned())].into(),
             setup: Vec::new(),
             image: None,

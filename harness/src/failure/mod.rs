@@ -350,8 +350,7 @@ impl From<LifecycleError> for Failure {
             LifecycleError::Absent { .. }
             | LifecycleError::Elsewhere { .. }
             | LifecycleError::OtherEngine { .. }
-            | LifecycleError::NoAgent { .. }
-            | LifecycleError::InUse { .. } => Exit::WrongInput,
+            | LifecycleError::NoAgent { .. } => Exit::WrongInput,
             LifecycleError::Folder(error) => folder_code(error),
             LifecycleError::NotReady { .. } => Exit::NotUp,
             _ => Exit::MachineProblem,

@@ -77,8 +77,6 @@ pub struct Containers {
 /// What was seen of this machine.
 #[derive(Clone, Debug)]
 pub struct HostEvidence {
-    /// Its architecture, if it is supported.
-    pub arch: Option<Arch>,
     /// The folder with the state of all clusters.
     pub state_root: PathBuf,
     /// Why that folder cannot be written, if so.

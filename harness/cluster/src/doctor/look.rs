@@ -224,7 +224,6 @@ fn look_at_host(environment: &Environment) -> HostEvidence {
             .map(|error| format!("`{}`: {}", folder.display(), error.desc()))
     });
     HostEvidence {
-        arch: Arch::host(),
         state_root: root.clone(),
         state_refused: refused,
         state_free: existing.and_then(free_bytes),

@@ -61,9 +61,6 @@ pub enum LifecycleError {
         /// What is missing, e.g. `its network is gone`.
         missing: String,
     },
-    /// A `rehearse up` is working on it.
-    #[error("cluster `{name}` is {state}")]
-    InUse { name: String, state: String },
     /// An agent could not be stopped or started.
     #[error("cannot {action} {agent} of cluster `{cluster}`")]
     Agent {
@@ -177,9 +174,7 @@ impl LifecycleError {
             Self::NotReady { name, unready } => {
                 Some(format!("rehearse logs {name} {}", unready.blamed()?))
             }
-            Self::NoAgent { .. } | Self::InUse { .. } | Self::Ports { .. } | Self::Responder(_) => {
-                None
-            }
+            Self::NoAgent { .. } | Self::Ports { .. } | Self::Responder(_) => None,
         }
     }
 }

@@ -49,8 +49,7 @@ pub use unsaid::OmittedFields;
 pub use unset::placeholder_values;
 pub use unsimulated::UnsimulatedPart;
 pub use validate::{
-    DISK_MB, JobFileBlock, Refusal, escapes, located_refusals, ports, releases, stored_weight,
-    validate,
+    DISK_MB, JobFileBlock, escapes, located_refusals, ports, releases, stored_weight, validate,
 };
 pub use variables::{Values, ValuesFile};
 

@@ -73,7 +73,6 @@ fn healthy() -> Evidence {
             disk_free: Some(50 * GIB),
         }),
         host: HostEvidence {
-            arch: Some(Arch::Amd64),
             state_root: PathBuf::from("/home/me/.local/state/rehearse"),
             state_refused: None,
             state_free: Some(50 * GIB),

@@ -13,9 +13,7 @@ use rehearse_jobspec::{drop_nulls, types};
 use serde_json::Value;
 
 use super::json::text;
-use super::{
-    Assumption, Changes, JobDifference, JobSettingPath, ParsedJob, canonical_json, missing_parts,
-};
+use super::{Assumption, Changes, JobSettingPath, ParsedJob, canonical_json, missing_parts};
 
 /// A job's file, as far as it can be parsed.
 pub struct ParsedJobFile {
@@ -25,8 +23,6 @@ pub struct ParsedJobFile {
     pub values: Values,
     /// The job itself, if the file contains it in the API's format.
     pub job: Option<Value>,
-    /// Differences from the file.
-    pub differences: Vec<JobDifference>,
     /// The names of its variables.
     pub declared: BTreeSet<String>,
     /// Their values, without any that were made up.
@@ -140,7 +136,6 @@ impl ParsedJobFile {
             text: as_hcl2,
             values,
             job,
-            differences: changes.differences(),
             declared,
             given,
             has_syntax_error,
@@ -356,7 +351,8 @@ mod tests {
         );
         let prepare_text = |text: &str| {
             let prepared = prepare(text, &Values::default());
-            let differences = prepared.differences.iter().map(ToString::to_string);
+            let differences = prepared.changes.differences();
+            let differences = differences.iter().map(ToString::to_string);
             (prepared.text.clone(), differences.collect::<Vec<String>>())
         };
         let (text, old) = prepare_text("job \"a\" { type = \"batch\", group \"g\" {} }");

@@ -46,17 +46,6 @@ impl Rules<'_> {
     }
 }
 
-/// An error, with the part of the job that causes it.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Refusal {
-    /// Number of the task group, from 0; `None` if the error concerns the job.
-    pub group: Option<usize>,
-    /// Number of the task in its group, from 0; `None` if the error concerns the group or the job.
-    pub task: Option<usize>,
-    /// Nomad's message.
-    pub message: String,
-}
-
 /// Returns the errors that servers of the simulated version report. Some have several lines.
 pub fn validate(job: &Job) -> Vec<String> {
     validate_for(job, &followed())
