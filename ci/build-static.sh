@@ -13,7 +13,7 @@ cd "$(dirname "$0")/.."
 . ci/lib/debian.sh
 
 # On macOS, ci/cross-image.sh cannot run. This image is used there, as a container of the target's architecture.
-rust_image=rust:1.89.0-slim-trixie
+rust_image=rust:1.100.1-slim-trixie
 [ "$(uname)" != Darwin ] || command -v sha256sum >/dev/null || sha256sum() { shasum -a 256 "$@"; }
 
 limit_bytes=$((25 * 1024 * 1024)) # for the optimised program

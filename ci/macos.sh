@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Checks on Linux that `rehearse` compiles for macOS on arm64, without warnings. The compilers come from conda-forge.
+# Checks on Linux that `rehearse` compiles for macOS on arm64, without warnings. The compilers come from conda-forge,
+# whose Rust for macOS is older than the one that we require.
 # Nothing is linked, because that needs the framework `Security` from Apple's SDK.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -29,4 +30,4 @@ chmod +x "$compiler"
 ZIG=$tools/bin/zig RUSTC=$tools/bin/rustc RUSTFLAGS=-Dwarnings CARGO_TARGET_DIR=$target \
   CC_aarch64_apple_darwin=$compiler AR_aarch64_apple_darwin=ar \
   CARGO_TARGET_X86_64_UNKNOWN_LINUX_GNU_LINKER=cc CARGO_TARGET_AARCH64_UNKNOWN_LINUX_GNU_LINKER=cc \
-  "$tools/bin/cargo" check --locked --keep-going --package nomad-harness --target aarch64-apple-darwin
+  "$tools/bin/cargo" check --locked --ignore-rust-version --keep-going --package nomad-harness --target aarch64-apple-darwin

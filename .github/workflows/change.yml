@@ -26,17 +26,6 @@ jobs:
         run: ci/check.sh
       - run: ci/checks/deny.sh
       - run: ci/checks/resolve.sh
-  oldest:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 60
-    steps:
-      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
-        with:
-          persist-credentials: false
-      - uses: ./.github/actions/rust
-        with:
-          cache: oldest
-      - run: ci/checks/oldest.sh
   test:
     strategy:
       fail-fast: false

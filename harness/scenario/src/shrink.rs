@@ -135,8 +135,7 @@ impl ShrinkableScript {
     pub fn first_guesses(&self, failing: usize) -> [Vec<usize>; 2] {
         [false, true].map(|with_workloads| {
             let mut chosen = Vec::new();
-            for number in 0..self.count() {
-                let step = &self.all[number];
+            for (number, step) in self.all[..self.count()].iter().enumerate() {
                 let is_before = number < failing && (step.is_fault || step.is_pause);
                 if number == failing || is_before || (with_workloads && step.is_workload) {
                     chosen.push(number);

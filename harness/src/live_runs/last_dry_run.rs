@@ -118,7 +118,7 @@ fn digests(
         let aim = aim.filter(|_| *part == RunPurpose::Alone);
         let given = json!([scenario.steps, scenario.clients, values, part, aim]);
         let digest = of_jobs.clone().chain_update(given.to_string()).finalize();
-        digests.push(format!("{digest:x}"));
+        digests.push(hex::encode(digest));
     }
     Ok(digests)
 }

@@ -422,7 +422,7 @@ fn copy(from: &Path, to: &Path) {
 
 /// Returns an HTTP client without TLS, because all services are on this machine.
 pub fn http() -> reqwest::Client {
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = rehearse_nomad::tls::provider();
     let tls = rustls::ClientConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
         .unwrap()

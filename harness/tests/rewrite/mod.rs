@@ -3,7 +3,7 @@
 
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom as _;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 
 /// Words that would matter in a command or a setting.
 const TRIGGERS: &str = "in case of,nomad agent -dev -client,-servers=a,-bootstrap-expect=1,-region,retry_join,\

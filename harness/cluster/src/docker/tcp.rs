@@ -6,7 +6,6 @@
 use std::error::Error;
 use std::io;
 use std::path::Path;
-use std::sync::Arc;
 use std::time::Duration;
 
 use bollard::BollardRequest;
@@ -74,7 +73,7 @@ pub(super) fn transport(
 
 /// Reads the files that the docker command would use. Without TLS, the result trusts nobody.
 pub(super) fn tls_config(address: &DaemonAddress) -> Result<ClientConfig, ConnectError> {
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = rehearse_nomad::tls::provider();
     let builder = ClientConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
         .expect("ring supports the default versions");
@@ -232,7 +231,7 @@ mod tests {
     /// Serves the version to clients of this CA, as `localhost`. Returns its port.
     async fn daemon_with_tls(ca: &CertificateAuthority) -> u16 {
         let parse = |pem: &str| CertificateDer::from_pem_slice(pem.as_bytes()).unwrap();
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let provider = rehearse_nomad::tls::provider();
         let mut roots = RootCertStore::empty();
         roots.add(parse(&ca.pair().certificate)).unwrap();
         let clients = WebPkiClientVerifier::builder_with_provider(roots.into(), provider.clone());
@@ -244,7 +243,7 @@ mod tests {
             .with_client_cert_verifier(clients.build().unwrap())
             .with_single_cert(vec![parse(&leaf.certificate)], key)
             .unwrap();
-        let acceptor = TlsAcceptor::from(Arc::new(config));
+        let acceptor = TlsAcceptor::from(std::sync::Arc::new(config));
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let port = listener.local_addr().unwrap().port();
         tokio::spawn(async move {

@@ -4,8 +4,8 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 
 use object::elf::{
-    DT_NEEDED, DT_RPATH, DT_RUNPATH, DT_STRTAB, EM_AARCH64, EM_S390, EM_X86_64, FileHeader64,
-    PT_LOAD,
+    DT_NEEDED, DT_RPATH, DT_RUNPATH, DT_STRTAB, DynamicTag, EM_AARCH64, EM_S390, EM_X86_64,
+    FileHeader64, Machine, PT_LOAD,
 };
 use object::read::elf::{Dyn as _, FileHeader as _, ProgramHeader as _};
 use object::{Endianness, ReadCache, ReadRef as _};
@@ -66,10 +66,10 @@ pub(super) fn read(path: &Path) -> Result<Elf, ElfError> {
         let Some(entries) = segment.dynamic(endian, &cache).map_err(not_elf)? else {
             continue;
         };
-        let tagged = |tag: u32| {
+        let tagged = |tag: DynamicTag| {
             entries
                 .iter()
-                .filter(move |entry| entry.d_tag(endian) == u64::from(tag))
+                .filter(move |entry| entry.d_tag(endian) == tag)
                 .map(move |entry| entry.d_val(endian))
         };
         let Some(strings) = tagged(DT_STRTAB).next() else {
@@ -107,12 +107,12 @@ fn not_elf(error: object::read::Error) -> ElfError {
     ElfError::NotElf(error.to_string())
 }
 
-fn machine(number: u16) -> Result<Arch, String> {
+fn machine(number: Machine) -> Result<Arch, String> {
     match number {
         EM_X86_64 => Ok(Arch::Amd64),
         EM_AARCH64 => Ok(Arch::Arm64),
         EM_S390 => Ok(Arch::S390x),
-        other => Err(format!("ELF machine {other}")),
+        other => Err(format!("ELF machine {}", other.0)),
     }
 }
 

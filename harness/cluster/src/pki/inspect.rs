@@ -259,7 +259,7 @@ fn check_key(
     key: PrivateKeyDer<'static>,
     report: &mut PkiReport,
 ) {
-    let provider = rustls::crypto::ring::default_provider();
+    let provider = rehearse_nomad::tls::provider();
     if let Err(error) = CertifiedKey::from_der(vec![leaf.clone()], key, &provider) {
         report.fatal(file, format!("does not match its key: {error}"));
     }
@@ -298,7 +298,7 @@ fn check_chain(
     now: OffsetDateTime,
     report: &mut PkiReport,
 ) {
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = rehearse_nomad::tls::provider();
     let mut roots = rustls::RootCertStore::empty();
     if let Err(error) = roots.add(authority.clone().into_owned()) {
         report.fatal(file, format!("the CA cannot be trusted: {error}"));

@@ -1,7 +1,6 @@
 //! The HTTP connections to AWS. This is one of the few files that use `reqwest`.
 
 use std::path::Path;
-use std::sync::Arc;
 use std::time::Duration;
 
 use rehearse_nomad::environment::AwsEnvironment;
@@ -45,7 +44,7 @@ impl Wire {
                 roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
             }
         }
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let provider = rehearse_nomad::tls::provider();
         let tls = rustls::ClientConfig::builder_with_provider(provider)
             .with_safe_default_protocol_versions()
             .map_err(client_error)?

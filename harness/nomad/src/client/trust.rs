@@ -2,16 +2,11 @@
 //!
 //! Certificates are always verified. Only the given authority is trusted.
 
-use std::sync::Arc;
-
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 
 use super::api::{ApiConfig, ApiError};
-
-fn provider() -> Arc<rustls::crypto::CryptoProvider> {
-    Arc::new(rustls::crypto::ring::default_provider())
-}
+use crate::tls::provider;
 
 pub(super) fn tls_config(config: &ApiConfig) -> Result<rustls::ClientConfig, ApiError> {
     let bad = |what, reason: String| ApiError::BadPem {

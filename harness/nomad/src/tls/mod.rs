@@ -310,6 +310,15 @@ fn sec1_pem(key: &KeyPair) -> String {
     pem
 }
 
+/// Returns the cryptography for all TLS connections.
+#[expect(
+    deprecated,
+    reason = "it lacks post-quantum algorithms, but `aws-lc-rs` is too large for the agent program"
+)]
+pub fn provider() -> std::sync::Arc<rustls::crypto::CryptoProvider> {
+    std::sync::Arc::new(rustls::crypto::ring::default_provider())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -337,7 +346,7 @@ mod tests {
         name: &str,
     ) -> Result<(), rustls::Error> {
         use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, pem::PemObject as _};
-        let provider = std::sync::Arc::new(rustls::crypto::ring::default_provider());
+        let provider = crate::tls::provider();
         let chain = |pair: &CertificateAndKey| {
             vec![CertificateDer::from_pem_slice(pair.certificate.as_bytes()).unwrap()]
         };

@@ -2,7 +2,7 @@
 
 use futures::future::join_all;
 use rand::rngs::StdRng;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use rehearse_nomad::client::Api;
 use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::{AgentState, Target as _};

@@ -18,7 +18,7 @@ use std::time::Duration;
 
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 
 pub(crate) use self::scheduler_run::SchedulerSoakRun;
 pub(crate) use self::time_limit::TimeLimit;

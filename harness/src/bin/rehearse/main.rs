@@ -70,7 +70,10 @@ fn main() -> ExitCode {
     {
         return agent::main(&args);
     }
-    run().unwrap_or_else(|failure| output::failure(&failure))
+    run().unwrap_or_else(|failure| {
+        output::failure(&failure);
+        failure.code().into()
+    })
 }
 
 fn run() -> Result<ExitCode, Failure> {
@@ -102,7 +105,8 @@ fn run() -> Result<ExitCode, Failure> {
         invocation,
     };
     let code = execute(cli.command, &context).unwrap_or_else(|failure| {
-        let code = output::failure(&failure);
+        output::failure(&failure);
+        let code = failure.code().into();
         if let Some(name) = failure.missing_cluster() {
             output::each_message(&hints::for_missing_cluster(name, &command, &context));
         }

@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use rand::Rng as _;
+use rand::RngExt as _;
 use rehearse_jobspec::clock;
 use rehearse_jobspec::types::{Node, NodeStatus};
 use rehearse_tools::plant::{self, Plant};

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use rand::Rng as _;
+use rand::RngExt as _;
 use rehearse_hcl::duration::{self, Nanos};
 use rehearse_jobspec::clock;
 use rehearse_jobspec::types::RestartPolicy;

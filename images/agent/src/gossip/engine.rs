@@ -7,8 +7,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use foca::{AccumulatingRuntime, Foca, NoCustomBroadcast, OwnedNotification, Timer};
-use rand::SeedableRng;
-use rand::rngs::StdRng;
+use rand_09::SeedableRng;
+use rand_09::rngs::StdRng;
 use rehearse_jobspec::clock;
 use rehearse_tools::cloud::{self, Discovery};
 use rehearse_tools::plant::{self, Plant};

@@ -10,7 +10,7 @@ use axum::http::Request;
 use bytes::Bytes;
 use http_body_util::BodyExt as _;
 use rand::rngs::StdRng;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use rehearse_jobspec::clock;
 use serde_json::{Value, json};
 use tokio::task::JoinHandle;

@@ -9,7 +9,7 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, Uri, header};
 use axum::response::Response;
 use bytes::Bytes;
-use rand::Rng;
+use rand::RngExt as _;
 use rehearse_jobspec::clock;
 use rehearse_tools::plant::{self, Plant};
 use serde::de::DeserializeOwned;

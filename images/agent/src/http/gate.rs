@@ -15,7 +15,7 @@ use axum::http::{HeaderMap, HeaderValue, Method, Uri};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
-use rand::Rng;
+use rand::RngExt as _;
 use rehearse_tools::plant::{self, Plant};
 use tokio::time::{Instant, timeout, timeout_at};
 

@@ -7,7 +7,7 @@ use axum::extract::Path;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
-use rand::Rng as _;
+use rand::RngExt as _;
 use rehearse_jobspec::types::{EvalTrigger, Job, Parameterized, SECOND};
 use rehearse_jobspec::{clock, periodic, version};
 use semver::Version;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use rand::Rng;
+use rand::RngExt as _;
 use rehearse_hcl::duration::Nanos;
 use rehearse_jobspec::clock;
 use rehearse_jobspec::types::{Node, NodeStatus};

@@ -309,9 +309,9 @@ async fn a_restart_of_all_servers_loses_nothing_if_one_has_a_higher_term() {
 async fn a_leader_without_a_quorum_stops_serving() {
     let mut trio = Trio::start().await;
     let leader = trio.leader(None).await;
-    for n in 0..3 {
+    for (n, server) in trio.servers.iter_mut().enumerate() {
         if n != leader {
-            trio.servers[n].kill().await;
+            server.kill().await;
         }
     }
     let replica = trio.servers[leader].replica();

@@ -5,7 +5,7 @@
 
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt as _, SeedableRng};
 use rehearse_hcl::duration::Nanos;
 use sha2::{Digest, Sha256};
 

@@ -315,7 +315,7 @@ impl Discovery {
             let pem = std::fs::read(entry.path()).unwrap_or_default();
             roots.add_parsable_certificates(CertificateDer::pem_slice_iter(&pem).flatten());
         }
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let provider = crate::connection::provider();
         let config = ClientConfig::builder_with_provider(provider)
             .with_safe_default_protocol_versions()
             .map_err(error_text)?;

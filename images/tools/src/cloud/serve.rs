@@ -10,7 +10,7 @@ use axum::Router;
 use axum::body::{Body, Bytes, to_bytes};
 use axum::extract::ConnectInfo;
 use axum::http::{HeaderMap, HeaderName, Method, Request, Response, StatusCode, Uri};
-use rand::Rng as _;
+use rand::RngExt as _;
 use tokio::signal::unix::{SignalKind, signal};
 
 use super::sign::Keys;

@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use axum::http::HeaderMap;
-use hmac::{Hmac, Mac as _};
+use ring::hmac;
 use sha2::{Digest as _, Sha256};
 
 /// The name of the only supported algorithm.
@@ -168,9 +168,8 @@ pub fn escaped(text: &str) -> String {
 }
 
 fn mac(key: &[u8], text: &str) -> Vec<u8> {
-    let mut mac = Hmac::<Sha256>::new_from_slice(key).expect("keys can have any length");
-    mac.update(text.as_bytes());
-    mac.finalize().into_bytes().to_vec()
+    let key = hmac::Key::new(hmac::HMAC_SHA256, key);
+    hmac::sign(&key, text.as_bytes()).as_ref().to_vec()
 }
 
 #[cfg(test)]

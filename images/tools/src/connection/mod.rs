@@ -10,6 +10,7 @@ pub(crate) mod trial;
 
 pub use listener::{Kind, Listener, ListenerError};
 pub use pool::{Pool, RpcError, in_gos_words};
+pub(crate) use tls::provider;
 pub use tls::{Tls, TlsError, TlsSettings};
 
 use std::net::SocketAddr;

@@ -153,7 +153,7 @@ impl Tls {
 
 impl Material {
     fn read(settings: &TlsSettings, roots: Arc<RootCertStore>) -> Result<Self, TlsError> {
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let provider = provider();
         let chain = read_chain("cert_file", &settings.cert_file)?;
         let key = read_key(&settings.key_file)?;
         let unusable = |source| TlsError::Unusable {
@@ -339,4 +339,13 @@ impl ServerCertVerifier for ServerVerifier {
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
         self.chain.supported_verify_schemes()
     }
+}
+
+/// Returns the cryptography for all TLS connections.
+#[expect(
+    deprecated,
+    reason = "it lacks post-quantum algorithms, but `aws-lc-rs` is too large for the agent program"
+)]
+pub(crate) fn provider() -> Arc<rustls::crypto::CryptoProvider> {
+    Arc::new(rustls::crypto::ring::default_provider())
 }

@@ -28,7 +28,7 @@ impl Ends {
             .map_err(|error| failed(&error))?;
         let key = PrivateKeyDer::from_pem_slice(include_bytes!("key.pem"))
             .map_err(|error| failed(&error))?;
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let provider = crate::connection::provider();
         let mut roots = rustls::RootCertStore::empty();
         roots
             .add(certificate.clone())

@@ -292,10 +292,8 @@ fn self_signatures(copy: &SignedPublicKey) -> impl Iterator<Item = &Signature> {
 
 /// Returns when a key expires according to one signature, in seconds since 1970; `None` for never.
 fn expiry(key: &impl KeyDetails, signature: &Signature) -> Option<u32> {
-    match signature.key_expiration_time()?.as_secs() {
-        0 => None,
-        after => Some(key.created_at().as_secs().saturating_add(after)),
-    }
+    let lifetime = signature.key_expiration_time()?.as_secs()?;
+    Some(key.created_at().as_secs().saturating_add(lifetime))
 }
 
 fn is_strong(hash: HashAlgorithm) -> bool {

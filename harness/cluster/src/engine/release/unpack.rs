@@ -4,7 +4,7 @@
 //! files are renamed into place, so an interrupted process never leaves files that look complete.
 
 use std::fs::{self, File};
-use std::io::{self, Read, Write};
+use std::io::{self, BufRead as _, BufReader, Read, Write};
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
@@ -70,8 +70,15 @@ pub(super) fn cached(folder: &Path, name: &str) -> Option<PathBuf> {
 /// Computes a file's SHA-256 in lower-case hexadecimal.
 pub(super) fn sha256(path: &Path) -> io::Result<String> {
     let mut hash = Sha256::new();
-    io::copy(&mut File::open(path)?, &mut hash)?;
-    Ok(format!("{:x}", hash.finalize()))
+    let mut file = BufReader::with_capacity(1 << 16, File::open(path)?);
+    while let chunk = file.fill_buf()?
+        && !chunk.is_empty()
+    {
+        hash.update(chunk);
+        let length = chunk.len();
+        file.consume(length);
+    }
+    Ok(hex::encode(hash.finalize()))
 }
 
 /// Unpacks the program into its folder, makes it executable and writes its record.
@@ -132,7 +139,7 @@ fn write_program(zip: &Path, name: &str, to: &Path) -> Result<(String, u64), Unp
     out.set_permissions(fs::Permissions::from_mode(0o755))
         .map_err(disk(to))?;
     out.sync_all().map_err(disk(to))?;
-    Ok((format!("{:x}", hash.finalize()), length))
+    Ok((hex::encode(hash.finalize()), length))
 }
 
 fn disk(path: &Path) -> impl FnOnce(io::Error) -> UnpackError {

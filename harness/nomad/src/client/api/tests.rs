@@ -352,7 +352,7 @@ async fn handshake_error(
     let der = |pair: &CertificateAndKey| {
         CertificateDer::from_pem_slice(pair.certificate.as_bytes()).unwrap()
     };
-    let provider = std::sync::Arc::new(rustls::crypto::ring::default_provider());
+    let provider = crate::tls::provider();
     let mut roots = rustls::RootCertStore::empty();
     roots.add(der(own.pair())).unwrap();
     let verifier = WebPkiClientVerifier::builder_with_provider(roots.into(), provider.clone());

@@ -7,7 +7,7 @@ use hcl_edit::Span as _;
 use hcl_edit::expr::Expression;
 use hcl_edit::structure::Body;
 use rand::rngs::StdRng;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use rehearse_hcl::text;
 use rehearse_jobspec::types::DriverInfo;
 use rehearse_nomad::listing::{self, ListingDepth};

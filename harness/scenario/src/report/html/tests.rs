@@ -114,7 +114,11 @@ fn assert_harmless(html: &str) {
     // An address is harmless as text, but in another attribute or in a style the browser would load it.
     let values = tags(html).into_iter().flat_map(|tag| {
         let parts: Vec<&str> = tag.split('"').collect();
-        let pairs = parts.chunks_exact(2).map(|pair| (pair[0], pair[1]));
+        let pairs = parts
+            .as_chunks()
+            .0
+            .iter()
+            .map(|&[name, value]| (name, value));
         pairs.collect::<Vec<_>>()
     });
     let values = values.filter(|(name, _)| !name.ends_with(" title="));

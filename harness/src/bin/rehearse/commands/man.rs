@@ -35,10 +35,10 @@ mod tests {
     fn there_is_a_page_for_every_command() {
         let folder = tempfile::tempdir().unwrap();
         let folder = folder.path().join("man/man1");
-        run(&ManArgs {
+        let code = run(&ManArgs {
             dir: folder.clone(),
-        })
-        .unwrap();
+        });
+        assert_eq!(code.unwrap(), ExitCode::SUCCESS);
         let cli = help::command();
         for command in cli.get_subcommands().filter(|sub| !sub.is_hide_set()) {
             let page = folder.join(format!("rehearse-{}.1", command.get_name()));

@@ -155,10 +155,9 @@ pub fn progress(line: &str) {
     }
 }
 
-/// Prints an error with its causes and its hint, and returns its exit code.
-pub fn failure(failure: &Failure) -> ExitCode {
+/// Prints an error with its causes and its hint.
+pub fn failure(failure: &Failure) {
     message_lines(&escape::lines(failure.text().trim_end()));
-    failure.code().into()
 }
 
 /// Returns this exit code if the command has found something wrong, and otherwise success.

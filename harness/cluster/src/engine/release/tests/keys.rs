@@ -7,8 +7,8 @@ use pgp::composed::{
 use pgp::crypto::hash::HashAlgorithm;
 use pgp::packet::{KeyFlags, Signature, SignatureConfig, SignatureType, Subpacket, SubpacketData};
 use pgp::ser::Serialize as _;
-use pgp::types::{Duration, KeyDetails as _, Password, Tag, Timestamp};
-use rand_08::thread_rng;
+use pgp::types::{ExpirationDuration, KeyDetails as _, Password, Tag, Timestamp};
+use rand::rng;
 
 use super::super::signature::{ReleaseKey, SignatureError};
 
@@ -40,7 +40,7 @@ impl SigningKey {
             .subkeys(vec![subkey])
             .build()
             .unwrap()
-            .generate(thread_rng())
+            .generate(&mut rng())
             .unwrap();
         Self { secret }
     }
@@ -65,7 +65,7 @@ impl SigningKey {
     /// Signs like HashiCorp: with the subkey, binary, SHA-256.
     pub(super) fn sign(&self, data: &[u8]) -> Vec<u8> {
         DetachedSignature::sign_binary_data(
-            thread_rng(),
+            &mut rng(),
             &self.secret.secret_subkeys[0].key,
             &Password::empty(),
             HashAlgorithm::Sha256,
@@ -78,7 +78,7 @@ impl SigningKey {
 
     fn sign_by_primary(&self, data: &[u8]) -> Vec<u8> {
         DetachedSignature::sign_binary_data(
-            thread_rng(),
+            &mut rng(),
             &self.secret.primary_key,
             &Password::empty(),
             HashAlgorithm::Sha512,
@@ -119,9 +119,10 @@ impl SigningKey {
             SubpacketData::SignatureCreationTime(Timestamp::from_secs(at)),
             SubpacketData::IssuerFingerprint(self.secret.fingerprint()),
         ];
-        about.extend(
-            lifetime.map(|secs| SubpacketData::KeyExpirationTime(Duration::from_secs(secs))),
-        );
+        about.extend(lifetime.map(|secs| {
+            let secs = secs.try_into().expect("it is not 0");
+            SubpacketData::KeyExpirationTime(ExpirationDuration::from_secs(secs))
+        }));
         about
             .into_iter()
             .map(|data| Subpacket::regular(data).unwrap())

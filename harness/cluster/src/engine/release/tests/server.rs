@@ -62,9 +62,9 @@ impl Server {
 
     pub(super) async fn start_with_zip(key: &SigningKey, zip: Vec<u8>) -> Self {
         let sums = format!(
-            "{}  nomad_1.8.3_darwin_arm64.zip\n{1:x}  {ZIP}\n{1:x}  consul_1.8.3_linux_amd64.zip\n",
+            "{}  nomad_1.8.3_darwin_arm64.zip\n{1}  {ZIP}\n{1}  consul_1.8.3_linux_amd64.zip\n",
             "0".repeat(64),
-            Sha256::digest(&zip)
+            hex::encode(Sha256::digest(&zip))
         );
         let tree = Arc::new(Tree {
             signature: key.sign(sums.as_bytes()),
@@ -110,7 +110,7 @@ impl Server {
     /// Writes the complete zip file as a partial file, as if the process had ended right before
     /// unpacking.
     pub(super) fn leave_whole_part(&self, folder: &Path) {
-        let sum = format!("{:x}", Sha256::digest(&self.tree.zip));
+        let sum = hex::encode(Sha256::digest(&self.tree.zip));
         std::fs::create_dir_all(folder).unwrap();
         std::fs::write(
             folder.join(format!("{ZIP}.{}.part", &sum[..16])),

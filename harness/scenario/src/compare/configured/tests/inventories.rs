@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 
 use rand::rngs::StdRng;
 use rand::seq::{IndexedRandom as _, SliceRandom as _};
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use rehearse_jobspec::config::keys::Key;
 use rehearse_nomad::agent_config::{originals, parse_agent_self};
 use rehearse_nomad::exit::Exit;

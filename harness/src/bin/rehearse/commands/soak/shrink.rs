@@ -145,11 +145,12 @@ async fn shorten(
         }
         return Err(error);
     }
-    save_small(&trials, &kept)
+    save_small(&trials, &kept)?;
+    Ok(ExitCode::SUCCESS)
 }
 
 /// Writes the new scenario, and prints it.
-fn save_small(trials: &Trials<'_>, kept: &[usize]) -> Result<ExitCode, Failure> {
+fn save_small(trials: &Trials<'_>, kept: &[usize]) -> Result<(), Failure> {
     let (steps, runs, context) = (trials.steps, trials.runs, trials.context);
     let small = small_file(&trials.source.file.display().to_string(), trials.reports);
     let text = named_after(&small, &steps.script_with(kept));
@@ -177,7 +178,7 @@ fn save_small(trials: &Trials<'_>, kept: &[usize]) -> Result<ExitCode, Failure> 
             output::line(&format!("rerun: {command}"));
         }
     }
-    Ok(ExitCode::SUCCESS)
+    Ok(())
 }
 
 /// Gives a scenario the name of its file, which `run` requires, and removes what describes the long one.
