@@ -261,6 +261,6 @@ esac
 check_nothing_is_left
 docker images --format '{{.Repository}}:{{.Tag}}' --filter label=rehearse.origin --filter dangling=false | while read -r tag; do
   origin=$(docker image inspect --format '{{index .Config.Labels "rehearse.origin"}}' "$tag")
-  [[ ! $origin =~ " $target/debug/"(shop$|deps/(shop|scenarios|shop_scenarios|start)-) ]] || docker image rm "$tag" >/dev/null
+  [[ ! $origin =~ " $target/debug/"(shop$|build/.*/out/(shop|scenarios|shop_scenarios|start)-) ]] || docker image rm "$tag" >/dev/null
 done
 docker image rm "$image" >/dev/null

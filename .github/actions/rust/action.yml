@@ -16,8 +16,6 @@ runs:
       with:
         path: |
           ~/.cargo/registry
-          target/*/.fingerprint
           target/*/build
-          target/*/deps
           target/static
         key: rust-${{ inputs.cache }}-${{ runner.arch }}-${{ hashFiles('Cargo.*', '.github/actions/rust/action.yml') }}

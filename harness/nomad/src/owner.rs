@@ -8,7 +8,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 /// After this time, an incomplete object can be removed even if it cannot be checked whether its
 /// process is running. `rehearse up` never takes longer, even with emulation.
-const HALF_MADE_MAX: Duration = Duration::from_secs(3600);
+const HALF_MADE_MAX: Duration = Duration::from_hours(1);
 
 /// A process, identified by machine, boot, ID and start time.
 #[derive(Clone, Debug, PartialEq, Eq)]

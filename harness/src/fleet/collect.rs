@@ -23,7 +23,7 @@ use crate::runs::{Reporter, ScenarioRun};
 /// How often to look for new reports.
 const INTERVAL: Duration = Duration::from_secs(2);
 /// How long the cluster may be unreachable.
-const UNREACHABLE_MAX: Duration = Duration::from_secs(600);
+const UNREACHABLE_MAX: Duration = Duration::from_mins(10);
 /// Exit codes that a worker would have on every node: a bug, and a wrong command line.
 const PERMANENT: [&str; 2] = ["1", "2"];
 

@@ -25,7 +25,7 @@ use crate::deploy::{FittedUserJob, JobsToStart, UserJob, UserJobFiles, VariableR
 use crate::failure::Failure;
 
 /// Nomad's default `healthy_deadline`.
-const STARTS_WITHIN: Duration = Duration::from_secs(300);
+const STARTS_WITHIN: Duration = Duration::from_mins(5);
 
 /// A `supporting_job` block of `rehearse.hcl`.
 #[derive(Clone, Debug, PartialEq, Eq)]

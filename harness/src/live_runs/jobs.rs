@@ -21,7 +21,7 @@ use crate::failure::Failure;
 use crate::job_test::{check_region, named_namespace, refused};
 
 /// Nomad's default for `progress_deadline`, after which it fails the deployment itself.
-const CANARIES_WITHIN: Duration = Duration::from_secs(600);
+const CANARIES_WITHIN: Duration = Duration::from_mins(10);
 
 /// A job as a step would register it.
 struct Submitted {

@@ -16,7 +16,7 @@ use crate::job_test::{JobsUnderTest, RunPurpose};
 use crate::runs::ScenarioRun;
 
 /// After this time, `--yes` needs a new dry run.
-const BINDS_FOR: Duration = Duration::from_secs(24 * 3600);
+const BINDS_FOR: Duration = Duration::from_hours(24);
 
 /// All of a command that its plans depend on. Seeds and output options are no part of that.
 #[derive(Default, Serialize, Deserialize)]

@@ -125,7 +125,7 @@ async fn a_hundred_clients_keep_their_heartbeats() {
     let builder = sandbox.builder().clients(CLIENTS);
     let began = Instant::now();
     let cluster = builder
-        .timeout(Duration::from_secs(300))
+        .timeout(Duration::from_mins(5))
         .start()
         .await
         .unwrap();

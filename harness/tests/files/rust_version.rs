@@ -1,6 +1,6 @@
 //! No dependency may need a newer Rust than our crates state.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::process::Command;
 
 crate::tests! {
@@ -31,57 +31,33 @@ fn rust(version: &str) -> (u32, u32) {
 
 /// Returns the dependencies of the crate `name` that need a newer Rust than `limit`.
 fn too_new(metadata: &serde_json::Value, name: &str, limit: (u32, u32)) -> Vec<String> {
-    let list = |value: &serde_json::Value| value.as_array().cloned().expect("a list");
-    let text = |value: &serde_json::Value| value.as_str().expect("a text").to_owned();
-    let packages: BTreeMap<String, serde_json::Value> = list(&metadata["packages"])
-        .into_iter()
-        .map(|package| (text(&package["id"]), package))
-        .collect();
-    let needs: BTreeMap<String, Vec<String>> = list(&metadata["resolve"]["nodes"])
-        .iter()
-        .map(|node| {
-            let built = |dep: &&serde_json::Value| {
-                list(&dep["dep_kinds"])
-                    .iter()
-                    .any(|kind| kind["kind"] != "dev")
-            };
-            let deps = list(&node["deps"]);
-            let ids = deps.iter().filter(built).map(|dep| text(&dep["pkg"]));
-            (text(&node["id"]), ids.collect())
-        })
-        .collect();
-    let mut todo: Vec<&String> = packages
-        .iter()
-        .filter(|(_, package)| package["name"] == name && package["source"].is_null())
-        .map(|(id, _)| id)
-        .collect();
-    assert_eq!(todo.len(), 1, "one crate of ours is called {name}");
-    let mut seen = BTreeSet::new();
-    while let Some(id) = todo.pop() {
-        if seen.insert(id) {
-            todo.extend(&needs[id]);
+    // `cargo metadata` has the features of the whole workspace, and so more dependencies than one crate's build.
+    let tree = cargo(&[
+        "tree",
+        "--locked",
+        "--edges=normal,build",
+        "--prefix=none",
+        "--package",
+        name,
+    ]);
+    let built: BTreeSet<&str> = tree.lines().collect();
+    assert!(built.len() > 50, "{name} is built of {built:?} only");
+
+    let mut found = Vec::new();
+    for package in metadata["packages"].as_array().expect("a list") {
+        let text = |key: &str| package[key].as_str().unwrap_or_default();
+        let id = format!("{} v{}", text("name"), text("version"));
+        let is_built = built
+            .iter()
+            .any(|line| line.split(" (").next() == Some(&id));
+        if is_built
+            && let Some(wanted) = package["rust_version"].as_str()
+            && rust(wanted) > limit
+        {
+            found.push(format!("{id} wants Rust {wanted}"));
         }
     }
-    assert!(
-        seen.len() > 50,
-        "{name} is built of {} crates only",
-        seen.len()
-    );
-    let stated = |id: &&String| packages[*id]["rust_version"].as_str().map(rust);
-    let newer = seen
-        .into_iter()
-        .filter(|id| stated(id).is_some_and(|wants| wants > limit));
-    newer
-        .map(|id| {
-            let of = &packages[id];
-            format!(
-                "{} {} wants Rust {}",
-                text(&of["name"]),
-                text(&of["version"]),
-                text(&of["rust_version"])
-            )
-        })
-        .collect()
+    found
 }
 
 /// Returns the `rust-version` of a crate.

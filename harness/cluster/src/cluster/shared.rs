@@ -24,7 +24,7 @@ use crate::local::{LifecycleError, LocalCluster, StateRoot, UpError, tear_down};
 use crate::progress::ProgressReporter;
 
 /// How long all other tests may keep the cluster.
-const TURN_WITHIN: Duration = Duration::from_secs(3600);
+const TURN_WITHIN: Duration = Duration::from_hours(1);
 /// After this time, a new cluster is quicker than waiting for the old one.
 const CLEAN_WITHIN: Duration = Duration::from_secs(15);
 const INTERVAL: Duration = Duration::from_millis(20);

@@ -48,7 +48,8 @@ fn for_test(test: &Path, _: &Environment) -> Result<PathBuf, EngineError> {
 /// Returns the `rehearse` that Cargo has built with the test, or else the one on `PATH`.
 #[cfg(not(target_os = "linux"))]
 fn for_test(test: &Path, environment: &Environment) -> Result<PathBuf, EngineError> {
-    let folders = test.ancestors().skip(1).take(2);
+    // Cargo puts a test into `build/PACKAGE/HASH/out` of the folder with the programs.
+    let folders = test.ancestors().skip(1).take(5);
     folders
         .map(|folder| folder.join("rehearse"))
         .find(|path| rehearse_nomad::environment::is_executable(path))

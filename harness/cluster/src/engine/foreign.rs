@@ -184,7 +184,9 @@ mod tests {
     #[test]
     fn the_source_tree_is_found_above_a_program() {
         let tree = tree("#!/bin/sh\n");
-        let program = tree.path().join("target/debug/deps/docker-1234");
+        let program = tree
+            .path()
+            .join("target/debug/build/nomad-harness/1234/out/docker-1234");
         assert_ne!(source_tree(&program).as_deref(), Some(tree.path()));
         std::fs::create_dir_all(tree.path().join("images/agent")).unwrap();
         assert_eq!(source_tree(&program).as_deref(), Some(tree.path()));

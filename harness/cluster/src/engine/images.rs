@@ -112,7 +112,7 @@ pub(super) async fn ensure_image(
 }
 
 /// How long to wait for another process that makes an image. After that, this process makes its own.
-const MAKING_MAX: Duration = Duration::from_secs(600);
+const MAKING_MAX: Duration = Duration::from_mins(10);
 
 /// Waits until no other process holds the lock file `name` in this cache. Returns `None` if locking is not
 /// possible.
@@ -164,7 +164,7 @@ async fn load(context: &EngineContext<'_>, archive: ImageArchive) -> Result<(), 
 /// Returns whether an image contains a copy of a test program that is gone, or has not started a cluster for a while.
 /// Its origin may never come again, because cargo gives a test program another name when its dependencies change.
 fn is_of_old_test(origin: &str) -> bool {
-    const UNUSED_MAX: Duration = Duration::from_secs(3600);
+    const UNUSED_MAX: Duration = Duration::from_hours(1);
     let Some((start, _)) = origin.split_once(".rehearse/rehearse-agent") else {
         return false;
     };

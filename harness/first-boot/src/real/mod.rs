@@ -16,7 +16,7 @@ use crate::scripts::{BootScripts, for_container};
 use crate::{BootOptions, BootableMachine};
 
 /// Long enough for an upgrade of all packages on a slow line.
-const LIMIT: Duration = Duration::from_secs(900);
+const LIMIT: Duration = Duration::from_mins(15);
 
 /// Programs that need the kernel, systemd, AWS or other machines, and those whose calls are logged.
 const WITH_SHIM: &str = "apt apt-get dnf dpkg rpm yum curl wget jq unzip nomad consul vault \

@@ -29,7 +29,7 @@ impl Stream {
 }
 
 /// How long to wait for new output.
-const FOLLOW: Duration = Duration::from_secs(365 * 24 * 3600);
+const FOLLOW: Duration = Duration::from_hours(365 * 24);
 
 /// A file or folder of an allocation.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]

@@ -34,7 +34,7 @@ pub(crate) const DEFAULT_KILL_TIMEOUT_NANOS: u64 = 5_000_000_000;
 const BRIEF_NANOS: u64 = 1_000_000;
 
 /// Nomad's default for `healthy_deadline`.
-const DEFAULT_HEALTHY_DEADLINE: Duration = Duration::from_secs(300);
+const DEFAULT_HEALTHY_DEADLINE: Duration = Duration::from_mins(5);
 
 /// A service of a job, and how to check it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -24,7 +24,7 @@ const ANSWERS_WITHIN: Duration = Duration::from_secs(30);
 /// How long a job may take to start, besides the times in its file.
 const STARTS_WITHIN: Duration = Duration::from_secs(60);
 /// How long batch jobs may take, if there are no others.
-const ENDS_WITHIN: Duration = Duration::from_secs(600);
+const ENDS_WITHIN: Duration = Duration::from_mins(10);
 /// How long `app` lets a batch job run beside services. One that has not ended by then is not tested.
 const MAY_RUN: Duration = Duration::from_secs(30);
 /// How long a job without deployments is watched after its start.

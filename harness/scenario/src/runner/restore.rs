@@ -14,7 +14,7 @@ use crate::probe::look::{answered, or_error};
 /// How long a server may take to accept the job, and a local cluster to start it.
 const WITHIN: Duration = Duration::from_secs(15);
 /// How long its rollout may take on a live cluster. Nomad fails it earlier if it makes no progress.
-const ROLLED_OUT_WITHIN: Duration = Duration::from_secs(15 * 60);
+const ROLLED_OUT_WITHIN: Duration = Duration::from_mins(15);
 const INTERVAL: Duration = Duration::from_millis(200);
 
 /// Registers a job as it was before, and waits until it runs. On a live cluster, its whole rollout must succeed. With

@@ -246,7 +246,7 @@ mod tests {
     /// Starts a run and drops it while it waits, so that it heals nothing, like a run that was killed.
     async fn killed_run(target: &FakeTarget, steps: Vec<Step>) {
         let hold = Step::Hold(Hold {
-            lasting: Duration::from_secs(600),
+            lasting: Duration::from_mins(10),
         });
         let scenario = steps
             .into_iter()

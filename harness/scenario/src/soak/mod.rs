@@ -301,7 +301,7 @@ mod tests {
     fn plan(seed: u64) -> SoakPlan {
         SoakPlan {
             seed,
-            lasting: Duration::from_secs(600),
+            lasting: Duration::from_mins(10),
             without: BTreeSet::new(),
         }
     }

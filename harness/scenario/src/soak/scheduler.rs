@@ -17,7 +17,7 @@ use crate::step::sample_job::{
 };
 
 /// The script and the report grow with every action.
-pub const LASTING_MAX: Duration = Duration::from_secs(4 * 3600);
+pub const LASTING_MAX: Duration = Duration::from_hours(4);
 /// Less than rounds take on average, so that the schedule outlasts `--for`.
 const ROUND: Duration = Duration::from_secs(10);
 /// Then all jobs are replaced, so that the cause of a failure is never far back.

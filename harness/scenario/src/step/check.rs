@@ -15,7 +15,7 @@ use super::{Action, Step, StepContext, StepError, StepSyntax};
 use crate::failure_kind::StepFailureKind;
 use crate::grammar::{ArgumentSyntax, ArgumentType, Topic};
 
-const WITHIN: Duration = Duration::from_secs(300);
+const WITHIN: Duration = Duration::from_mins(5);
 /// How much of the end of its output is kept.
 const OUTPUT_BYTES: usize = 16 << 10;
 /// How many of the last lines are in the timeline.

@@ -14,7 +14,7 @@ use crate::failure_kind::StepFailureKind;
 /// From this slowdown on, the machine counts as busy during a step.
 const SLOWDOWN_MIN: f64 = 2.0;
 const SLOWDOWN_MAX: f64 = 8.0;
-const EXTRA_MAX: Duration = Duration::from_secs(300);
+const EXTRA_MAX: Duration = Duration::from_mins(5);
 
 impl StepContext<'_> {
     /// Returns the slowdown since `start`, if the machine was busy.

@@ -12,7 +12,7 @@ use rehearse_nomad::escape;
 use crate::failure::Failure;
 use crate::job_test::tree_copy::TreeCopy;
 
-const WITHIN: Duration = Duration::from_secs(300);
+const WITHIN: Duration = Duration::from_mins(5);
 const OUTPUT_BYTES_MAX: u64 = 100 << 20;
 /// How many of its last lines the error shows.
 const SHOWN_LINES: usize = 10;

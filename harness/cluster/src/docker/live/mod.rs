@@ -35,7 +35,7 @@ use super::{
 pub(super) use self::error::{ask, wrap};
 
 /// How long pulling, loading and creating an image may take, and waiting for a container's end.
-const LONG_ANSWER_MAX: Duration = Duration::from_secs(600);
+const LONG_ANSWER_MAX: Duration = Duration::from_mins(10);
 
 /// A connection to a Docker engine. Clones share it.
 #[derive(Clone, Debug)]

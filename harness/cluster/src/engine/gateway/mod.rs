@@ -27,7 +27,7 @@ const DOMAINS: [&str; 5] = [
 ];
 const BYTES_MAX: usize = 1 << 30;
 const REDIRECTS_MAX: usize = 10;
-const KEPT_FOR: Duration = Duration::from_secs(30 * 24 * 3600);
+const KEPT_FOR: Duration = Duration::from_hours(30 * 24);
 
 /// A value of `--allow-host`.
 #[derive(Clone, Debug)]

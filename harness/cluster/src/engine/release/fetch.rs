@@ -46,7 +46,7 @@ impl ReleaseSource {
             fingerprint: FINGERPRINT.to_owned(),
             connect_timeout: Duration::from_secs(10),
             stall_timeout: Duration::from_secs(30),
-            lock_timeout: Duration::from_secs(15 * 60),
+            lock_timeout: Duration::from_mins(15),
         }
     }
 

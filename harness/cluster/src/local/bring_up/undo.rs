@@ -14,7 +14,7 @@ use crate::progress::ProgressEvent;
 
 /// After this time, a sweep removes a cluster of `run` or `soak` if it cannot find out whether its process is running.
 /// Most soaks have ended by then, and the clusters of killed jobs do not fill a build server yet.
-const RUN_MAX: Duration = Duration::from_secs(6 * 3600);
+const RUN_MAX: Duration = Duration::from_hours(6);
 
 impl Attempt<'_> {
     /// Marks the cluster as complete, with a volume in Docker, so that `sweep` does not remove it.

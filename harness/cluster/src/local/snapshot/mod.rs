@@ -20,7 +20,7 @@ use crate::engine::AgentProgram;
 const OLDEST: Version = Version::new(1, 4, 0);
 /// The first version whose snapshots contain these keys.
 const KEYS_SINCE: Version = Version::new(1, 9, 0);
-const RESTORES_WITHIN: Duration = Duration::from_secs(600);
+const RESTORES_WITHIN: Duration = Duration::from_mins(10);
 const ANSWERS_WITHIN: Duration = Duration::from_secs(60);
 const LOOK_AGAIN: Duration = Duration::from_millis(200);
 const SETTINGS: [(&str, &str); 6] = [

@@ -15,7 +15,7 @@ use crate::local::folder::{self, ClusterFolder, StartPhase};
 use crate::local::missing;
 
 /// How long the owner of an ephemeral cluster may still use it, if this machine cannot see that process.
-const IN_USE_MAX: Duration = Duration::from_secs(24 * 3600);
+const IN_USE_MAX: Duration = Duration::from_hours(24);
 
 /// All containers, networks and volumes of one `rehearse up`, and its folder.
 #[derive(Debug, Default)]

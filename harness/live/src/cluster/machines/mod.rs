@@ -45,9 +45,9 @@ pub struct AwsTimeouts {
 impl Default for AwsTimeouts {
     fn default() -> Self {
         Self {
-            power: Duration::from_secs(15 * 60),
+            power: Duration::from_mins(15),
             script: Duration::from_secs(120),
-            agent: Duration::from_secs(5 * 60),
+            agent: Duration::from_mins(5),
             interval: Duration::from_secs(3),
         }
     }

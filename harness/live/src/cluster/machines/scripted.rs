@@ -19,7 +19,7 @@ use crate::cluster::{MachineChange, MachineDiscovery, MachineJournalEntry};
 const LIFETIME: Duration = Duration::from_secs(90);
 const RENEW_EVERY: Duration = Duration::from_secs(20);
 /// How long a packet filter stays that nobody renews. It may cut off the only way to remove it.
-const FILTER_LIFETIME: Duration = Duration::from_secs(60 * 60);
+const FILTER_LIFETIME: Duration = Duration::from_hours(1);
 
 /// What this process knows of its faults.
 #[derive(Default)]

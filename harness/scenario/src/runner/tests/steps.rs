@@ -116,7 +116,7 @@ async fn only_throughout_counts_a_client_that_has_sent_no_heartbeat_since_its_fa
     let cluster = target.cluster.clone();
     // From then on, the last heartbeat is always as new as the request for it.
     let request = on_event(TimelineEventKind::Injected, move || {
-        lock(&cluster).last_heartbeat = Instant::now() + Duration::from_secs(3600);
+        lock(&cluster).last_heartbeat = Instant::now() + Duration::from_hours(1);
     });
     let steps = vec![cut_off(), expect(all_ready(), PATIENCE)];
     let report = run(&scenario(steps), &target, request).await;

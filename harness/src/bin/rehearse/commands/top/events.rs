@@ -15,7 +15,7 @@ const KEPT: usize = 200;
 /// Reconnect after this many bytes, because the client keeps the whole stream in memory.
 const STREAM_MAX: usize = 1 << 20;
 /// Reconnect after this time.
-const STREAM_FOR: Duration = Duration::from_secs(600);
+const STREAM_FOR: Duration = Duration::from_mins(10);
 /// Pause before reconnecting.
 const PAUSE: Duration = Duration::from_millis(500);
 
