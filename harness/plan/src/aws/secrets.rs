@@ -105,7 +105,7 @@ fn may_name_secret(name: &str) -> bool {
 /// Adds the secrets that are written out in user data, also in base64. What a shell replaces is none.
 pub fn add_secrets_of_user_data(secrets: &mut RunSecrets, user_data: &str) {
     let assignment = regex::regex!(
-        r#"(?<name>[A-Za-z_][A-Za-z0-9_-]*)\\?["']?[ \t]*[=:][ \t]*(?:\\?["'](?<quoted>[^\s"'\\$`<]{8,})\\?["']|(?<bare>[A-Za-z0-9+/=_.-]{8,}))"#
+        r#"(?<name>[A-Za-z_][A-Za-z0-9_-]*)\\?["']?[ \t]*[=:][ \t]*(?:'(?<literal>[^\s'$<][^\s'{(<]{7,})'|\\?["'](?<quoted>[^\s"'\\$`<]{8,})\\?["']|(?<bare>[A-Za-z0-9+/=_.@!#%^*?~-]{8,}))"#
     );
     let url = regex::regex!(r#"://[^\s/:@]*:(?<password>[^\s/@"'$`<]+)@"#);
     let private_key =
@@ -117,7 +117,9 @@ pub fn add_secrets_of_user_data(secrets: &mut RunSecrets, user_data: &str) {
         let mut position = 0;
         while let Some(found) = assignment.captures_at(text, position) {
             position = found.name("name").map_or(text.len(), |name| name.end());
-            let value = found.name("quoted").or(found.name("bare"));
+            let value = ["literal", "quoted", "bare"]
+                .iter()
+                .find_map(|kind| found.name(kind));
             let value = value.map_or("", |value| value.as_str());
             if is_written_secret(&found["name"], value) {
                 secrets.add(value);
@@ -246,6 +248,17 @@ resource "tls_private_key" "ssh" { algorithm = "RSA" }
             "-----BEGIN EC PRIVATE KEY-----\n  @\n-----END EC PRIVATE KEY-----",
         ] {
             assert_eq!(hidden(&line.replace('@', key)), line.replace('@', MASK));
+        }
+        for (value, expected) in [
+            ("'Pa$sw0rd12345'", "'(secret)'"),
+            ("Sum@mer2024xyz", "(secret)"),
+            ("Summer2024!xyzQ", "(secret)"),
+            ("'${var.password}'", "'${var.password}'"),
+        ] {
+            assert_eq!(
+                hidden(&format!("DB_PASSWORD={value}")),
+                format!("DB_PASSWORD={expected}")
+            );
         }
         assert_eq!(hidden("db://app:hunter2@db"), "db://app:(secret)@db");
         for line in [
