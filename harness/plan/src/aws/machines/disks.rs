@@ -18,6 +18,10 @@ pub(crate) fn disks(template: &Resource) -> Vec<MachineVolume> {
     ] {
         for index in 0..template.list(block).len() {
             let path = format!("{block}[{index}]{inner}");
+            // A mapping may also name an instance store, or remove a disk of the image.
+            if template.field(&path).is_none() {
+                continue;
+            }
             let device = template.text(&format!("{block}[{index}].device_name"));
             disks.push(MachineVolume {
                 device: device.unwrap_or_else(|| "root".to_owned()),

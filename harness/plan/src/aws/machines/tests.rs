@@ -38,6 +38,10 @@ resource "aws_launch_template" "nomad" {
       volume_size = 20
     }
   }
+  block_device_mappings {
+    device_name  = "/dev/sdc"
+    virtual_name = "ephemeral0"
+  }
   tag_specifications {
     resource_type = "instance"
     tags          = { join = "yes", Name = "template" }
