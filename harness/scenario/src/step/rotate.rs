@@ -247,7 +247,7 @@ async fn served_certificate(
     agent: &AgentName,
     shown: (&str, &str),
 ) -> Result<Vec<u8>, ApiError> {
-    let entry = context.agents.get(agent);
-    let entry = entry.expect("agents are picked from the cluster's own");
-    entry.api.showing(Some(shown))?.certificate_served().await
+    // It may be in another region than the step.
+    let api = context.target.api(agent);
+    api.showing(Some(shown))?.certificate_served().await
 }
