@@ -67,9 +67,11 @@ pub enum Assumption {
 /// How the user replaces an assumption by the truth.
 enum Supply {
     /// With this option, the run tests it.
-    Option(String),
+    Test(String),
     /// No run can test it, so the user confirms it with this value of `--fact`.
     Confirm(String),
+    /// No one option does.
+    Nothing,
 }
 
 /// Returns an option as it must be typed.
@@ -96,12 +98,12 @@ fn constraint_fact([attribute, operator, value]: [&String; 3], gap: &str) -> Str
 impl Assumption {
     #[rustfmt::skip]
     fn describe(&self) -> (String, Supply) {
-        use Supply::{Confirm, Option};
+        use Supply::{Confirm, Nothing, Test};
         match self {
             Self::Enterprise => ("production runs Nomad Enterprise".into(), Confirm("enterprise".into())),
             Self::Hcl1 => ("you submit this file with `-hcl1`, to Nomad 1.8 or older".into(), Confirm("hcl1".into())),
             Self::Rendered => ("the `[[ ]]` in this file need no rendering".into(), Confirm("rendered".into())),
-            Self::Region(name) => (format!("production is the region `{name}`"), Option(option("region", name))),
+            Self::Region(name) => (format!("production is the region `{name}`"), Test(option("region", name))),
             Self::Namespace(name) => (format!("the namespace `{name}` exists"), Confirm(format!("namespace={name}"))),
             Self::Datacenter(name) => (format!("there are clients in the datacenter `{name}`"), Confirm(format!("datacenter={name}"))),
             Self::NodePool(name) => (format!("there are clients in the node pool `{name}`"), Confirm(format!("node-pool={name}"))),
@@ -109,7 +111,7 @@ impl Assumption {
                 format!("there are clients with `{}`", format!("{attribute} {operator} {value}").trim()),
                 Confirm(constraint_fact([attribute, operator, value], if operator.contains(char::is_alphabetic) { " " } else { "" })),
             ),
-            Self::Clients(count) => (format!("{count} clients can run this group, one for each instance"), Option(format!("--clients {count}"))),
+            Self::Clients(count) => (format!("{count} clients can run this group, one for each instance"), Test(format!("--clients {count}"))),
             Self::Size(name, amount) => (format!("clients have room for `{name} = {amount}`"), Confirm(format!("{name}={amount}"))),
             Self::FreePort(port) => (format!("enough clients have port {port} free"), Confirm(format!("free-port={port}"))),
             Self::SeparateJobs(id) => (format!("the jobs called `{id}` are for different clusters, so that neither replaces the other"), Confirm(format!("separate-jobs={id}"))),
@@ -120,27 +122,27 @@ impl Assumption {
             Self::Login(user) => (format!("the registry lets clients log in as `{user}`"), Confirm(format!("login={user}"))),
             Self::ImageArch([image, wanted, ran]) => (format!("`{image}` works on {wanted}, although this engine ran its image for {ran}"), Confirm(format!("image={image}"))),
             Self::HostPath(path) => (format!("clients have `{path}`, and let tasks use it"), Confirm(format!("path={path}"))),
-            Self::HostVolume(name) => (format!("a client has the host volume `{name}`"), Option(option("host-volume", &format!("{name}=CLIENTS")))),
+            Self::HostVolume(name) => (format!("a client has the host volume `{name}`"), Test(option("host-volume", &format!("{name}=CLIENTS")))),
             Self::Storage(name) => (format!("the volume `{name}` exists, and clients can mount it"), Confirm(format!("volume={name}"))),
             Self::Exec => ("this task also works as `exec` runs it: without root, in a chroot, and within its `memory`".into(), Confirm("exec".into())),
             Self::Chroot(path) => (format!("the clients' `chroot_env` has `{path}`, which `exec` does not see by default"), Confirm(format!("chroot={path}"))),
             Self::User(name) => (format!("clients have the user `{name}`, and let tasks run as it"), Confirm(format!("user={name}"))),
             Self::Owner(id) => (format!("the task may read a file that belongs to ID {id}"), Confirm(format!("owner={id}"))),
-            Self::Program(why) => (format!("this task works, although a stand-in ran in place of {why}"), Option(String::new())),
-            Self::Download => ("this artifact can be downloaded, and has what the task needs".into(), Option("--pull missing".into())),
+            Self::Program(why) => (format!("this task works, although a stand-in ran in place of {why}"), Nothing),
+            Self::Download => ("this artifact can be downloaded, and has what the task needs".into(), Test("--pull missing".into())),
             Self::Check(name) => (format!("this check of `{name}` passes as it is written"), Confirm(format!("check={name}"))),
             Self::Connect => ("Consul Connect works, and its intentions allow these connections".into(), Confirm("connect".into())),
-            Self::Consul => ("production has Consul, which this needs".into(), Option("--consul".into())),
+            Self::Consul => ("production has Consul, which this needs".into(), Test("--consul".into())),
             Self::ConsulToken => ("clients have `template.use_client_consul_token`, or give this task a Consul identity: from Nomad 2.0.4 on, its template cannot read a Consul with ACLs otherwise".into(), Confirm("consul-token".into())),
-            Self::Vault => ("production has Vault, with the secrets of this task".into(), Option("--vault".into())),
+            Self::Vault => ("production has Vault, with the secrets of this task".into(), Test("--vault".into())),
             Self::VaultRole(name) => (format!("Vault has the role `{name}`, with which this task may log in and read its secrets"), Confirm(format!("vault-role={name}"))),
             Self::VaultEngine(path) => (format!("Vault responds to a request to `{path}`"), Confirm(format!("vault-path={path}"))),
-            Self::NotSimulated(what) => (format!("the job also works with {what}"), Option("--engine binary --nomad-binary PATH".into())),
-            Self::JobVariable(name, _) => (format!("the variable `{name}` gets a value"), Option(option("job-var", &format!("{name}=VALUE")))),
-            Self::Variable(path) => (format!("the Nomad variable `{path}` has the keys that this template reads"), Option(option("nomad-var", &format!("{path}:KEY=VALUE")))),
-            Self::Secret(path) => (format!("the secret `{path}` has the keys that this template reads"), Option(vault_secret(path))),
-            Self::Key(key) => (format!("Consul has the key `{key}`"), Option(option("consul-key", &format!("{key}=VALUE")))),
-            Self::Policy(job, path) => (format!("an ACL policy lets this task read `{path}`"), Option(option("acl-policy", &format!("{job}=FILE")))),
+            Self::NotSimulated(what) => (format!("the job also works with {what}"), Test("--engine binary --nomad-binary PATH".into())),
+            Self::JobVariable(name, _) => (format!("the variable `{name}` gets a value"), Test(option("job-var", &format!("{name}=VALUE")))),
+            Self::Variable(path) => (format!("the Nomad variable `{path}` has the keys that this template reads"), Test(option("nomad-var", &format!("{path}:KEY=VALUE")))),
+            Self::Secret(path) => (format!("the secret `{path}` has the keys that this template reads"), Test(vault_secret(path))),
+            Self::Key(key) => (format!("Consul has the key `{key}`"), Test(option("consul-key", &format!("{key}=VALUE")))),
+            Self::Policy(job, path) => (format!("an ACL policy lets this task read `{path}`"), Test(option("acl-policy", &format!("{job}=FILE")))),
             Self::Service(name) => (format!("another job registers the service `{name}`"), Confirm(format!("service={name}"))),
         }
     }
@@ -157,8 +159,8 @@ impl Assumption {
             (Self::HostPath(path), _) if path == "/" => None,
             (Self::HostPath(path), _) => Some(client_files(path)),
             (Self::VaultEngine(path), _) if !path.is_empty() => Some(vault_secret(path)),
-            (_, Supply::Option(option)) => Some(option).filter(|option| !option.is_empty()),
-            (_, Supply::Confirm(_)) => None,
+            (_, Supply::Test(option)) => Some(option),
+            (_, Supply::Confirm(_) | Supply::Nothing) => None,
         }
     }
 
@@ -177,7 +179,7 @@ impl Assumption {
         match (self, self.describe().1) {
             (Self::HostVolume(name), _) => Some(format!("volume={name}")),
             (_, Supply::Confirm(fact)) => Some(fact),
-            (_, Supply::Option(_)) => None,
+            (_, Supply::Test(_) | Supply::Nothing) => None,
         }
     }
 
@@ -261,8 +263,8 @@ impl Assumption {
             .extend(self.confirmation().map(RunFindingSubject::Fact));
         let remedy = match supply {
             Supply::Confirm(fact) => format!("If so, add `--fact {}`", escape::shell(&fact)),
-            Supply::Option(option) if option.is_empty() => return finding,
-            Supply::Option(option) => format!("To test it, add `{option}`"),
+            Supply::Nothing => return finding,
+            Supply::Test(option) => format!("To test it, add `{option}`"),
         };
         finding.with_remedy(". ", remedy)
     }

@@ -35,6 +35,7 @@ mod real_nodes;
 mod requirement;
 mod services;
 mod shape;
+mod sizes;
 mod source_map;
 mod substitute;
 mod tasks;

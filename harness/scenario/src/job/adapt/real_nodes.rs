@@ -10,9 +10,9 @@ use rehearse_nomad::twin::{NodeGroup, OriginalCluster, Twin};
 use serde_json::Value;
 
 use super::json::{all_tasks, count, list, text};
-use super::places::{canaries, has_distinct_hosts};
 use super::requirement::{NodeRequirement, NodeResource, SHOWN_VALUES, Suitability};
 use super::shape::MAX_CLIENTS;
+use super::sizes::{canaries, has_distinct_hosts};
 use super::{Assumption, Changes, JobSettingPath, ProductionFacts, queries};
 use crate::lists::{first_few, quoted};
 use crate::plural::counted;

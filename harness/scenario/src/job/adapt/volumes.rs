@@ -11,7 +11,8 @@ use serde_json::{Value, json};
 use super::constraints::GROUP_WIDE;
 use super::folders::is_copy;
 use super::json::{count, field_texts, list, list_mut, push, text};
-use super::places::{canaries, candidates, has_static_port};
+use super::places::candidates;
+use super::sizes::{canaries, has_static_port};
 use super::tasks::DOCKER;
 use super::{Assumption, Changes, ClusterFeatures, JobProfile, JobSettingPath};
 

@@ -19,11 +19,15 @@ use crate::report::allocations::{
 /// Restarts that begin within this time of each other count as one event.
 const TOGETHER_MS: f64 = 10_000.0;
 
+/// One start of a task in an allocation.
+struct Attempt<'s> {
+    alloc: &'s ReportedAllocation,
+    task: &'s str,
+    life: TaskAttempt<'s>,
+}
+
 /// Returns each start of the group's tasks, the oldest first, without those that a fault of their client has ended.
-fn lives<'s>(
-    seen: &RunObservations,
-    group: &Group<'s>,
-) -> Vec<(&'s ReportedAllocation, &'s str, TaskAttempt<'s>)> {
+fn attempts<'s>(seen: &RunObservations, group: &Group<'s>) -> Vec<Attempt<'s>> {
     let mut all = Vec::new();
     for &alloc in &group.allocations {
         let struck = seen.struck_ms(alloc);
@@ -32,20 +36,23 @@ fn lives<'s>(
         };
         for (name, task) in alloc.tasks.iter().filter(|(name, _)| *name != NETWORK_TASK) {
             let own = task.lives().into_iter().filter(|life| !is_struck(life));
-            all.extend(own.map(|life| (alloc, name.as_str(), life)));
+            all.extend(own.map(|life| Attempt {
+                alloc,
+                task: name,
+                life,
+            }));
         }
     }
-    all.sort_by(|a, b| a.2.start.at_ms.total_cmp(&b.2.start.at_ms));
+    all.sort_by(|a, b| a.life.start.at_ms.total_cmp(&b.life.start.at_ms));
     all
 }
 
 /// Returns the crashes and restarts of a group.
 pub(super) fn incidents(seen: &RunObservations, group: &Group<'_>) -> Vec<Incident> {
-    let lives = lives(seen, group);
     let mut found = Vec::new();
-    for (alloc, task, life) in &lives {
+    for Attempt { alloc, task, life } in attempts(seen, group) {
         let Some(end) = life.end else { continue };
-        let again = alloc.tasks[*task]
+        let again = alloc.tasks[task]
             .lives()
             .iter()
             .map(|life| life.start.at_ms)
@@ -111,44 +118,50 @@ fn was_restarted_near(alloc: &ReportedAllocation, at_ms: f64) -> bool {
 /// A task may crash until what it needs has started, or when that is gone. Then the requests decide.
 fn weigh_crash(instance: &Instance<'_>, task: &str, end: &ReportedTaskEvent) -> Weight {
     let Instance { seen, group, alloc } = instance;
-    let has_failed = seen.has_failed_for(&group.job.id);
-    let was_healthy = alloc.healthy_ms.is_some_and(|at| at < end.at_ms);
+    let is_before_faults = seen.hits.iter().all(|hit| hit.at_ms > end.at_ms);
+    let has_job_failed = seen.has_failed_for(&group.job.id);
+
     let fails = if !group.job.is_service() {
-        group
-            .iter()
-            .all(|other| other.status != ClientStatus::Complete || other.name != alloc.name)
+        // A batch job may need several attempts.
+        let has_succeeded = |other: &ReportedAllocation| {
+            other.name == alloc.name && other.status == ClientStatus::Complete
+        };
+        !group.iter().any(has_succeeded)
     } else if is_poststop(group.version(alloc).task(group.name, task)) {
         // The new version may be the one that mends it.
-        (!group.job.has_next() || group.is_updated(alloc))
-            && seen.hits.iter().all(|hit| hit.at_ms > end.at_ms)
-    } else if was_healthy {
-        seen.hits.iter().all(|hit| hit.at_ms > end.at_ms)
-            && (has_failed || !misses_single(instance, task, end.at_ms))
+        let is_newest = !group.job.has_next() || group.is_updated(alloc);
+        is_newest && is_before_faults
+    } else if let Some(healthy_ms) = alloc.healthy_ms {
+        // A crash before it became healthy was part of its start. After that, it needs a cause outside the task.
+        let is_excused = !has_job_failed && misses_single(instance, task, end.at_ms);
+        healthy_ms < end.at_ms && is_before_faults && !is_excused
     } else {
-        (has_failed || was_signalled(alloc, task, end)) && alloc.healthy_ms.is_none()
+        has_job_failed || was_signalled(alloc, task, end)
     };
     if fails { Weight::Fails } else { Weight::Warns }
 }
 
 /// Returns whether Nomad had just stopped the only instance of another task that this one may need.
 fn misses_single(Instance { seen, group, .. }: &Instance<'_>, task: &str, at_ms: f64) -> bool {
-    let mut groups = seen.groups();
-    groups.retain(|other| {
-        other.job.is_single(other.name)
-            && (other.job.id == group.job.id || group.job.needs.contains(&other.job.id))
-    });
-    groups.iter().any(|other| {
-        lives(seen, other).iter().any(|(alloc, name, life)| {
-            let is_same = other.title() == group.title() && *name == task;
-            !is_same
-                && life.request.is_some_and(|stop| {
-                    stop.at_ms <= at_ms
-                        && other
-                            .next_start(alloc, stop.at_ms)
-                            .is_none_or(|start| at_ms < start + TOGETHER_MS)
-                })
-        })
-    })
+    for other in seen.groups() {
+        let may_be_needed = other.job.id == group.job.id || group.job.needs.contains(&other.job.id);
+        if !may_be_needed || !other.job.is_single(other.name) {
+            continue;
+        }
+        for attempt in attempts(seen, &other) {
+            let is_same = other.title() == group.title() && attempt.task == task;
+            if !is_same
+                && let Some(stop) = attempt.life.request
+                && stop.at_ms <= at_ms
+            {
+                let next_start = other.next_start(attempt.alloc, stop.at_ms);
+                if next_start.is_none_or(|start| at_ms < start + TOGETHER_MS) {
+                    return true;
+                }
+            }
+        }
+    }
+    false
 }
 
 fn was_signalled(alloc: &ReportedAllocation, task: &str, end: &ReportedTaskEvent) -> bool {
@@ -295,23 +308,42 @@ fn describe_restart(
 
 /// Returns a warning if a task has ignored its signal to end.
 pub(super) fn killed_at_timeout(seen: &RunObservations, group: &Group<'_>) -> Option<Diagnosis> {
-    lives(seen, group).into_iter().find_map(|(alloc, task, life)| {
-        let end = life.request.and(life.end)?;
-        let written = group.version(alloc).task(group.name, task);
-        let signal = written["KillSignal"].as_str().filter(|name| !name.is_empty());
-        if !end.is_sigkill() || signal == Some("SIGKILL") || end.is_out_of_memory() {
-            return None;
-        }
-        let place = group.place(alloc, &GroupSetting::KillTimeout(task.to_owned()));
-        let text = format!(
-            "{} did not end on {}, so Nomad killed it after {:?} (`kill_timeout`, {place}), with whatever it was doing",
-            group.task_title(alloc, task),
-            signal.unwrap_or("its signal to stop"),
-            Duration::from_nanos(written["KillTimeout"].as_u64().unwrap_or(DEFAULT_KILL_TIMEOUT_NANOS)),
-        );
-        let remedy = "let the program end on that signal, or set `kill_signal`";
-        Some(Diagnosis::new(&group.job.id, problem(text).at(place).with_remedy(": ", remedy), false))
-    })
+    let all = attempts(seen, group);
+    all.iter()
+        .find_map(|attempt| ignored_signal(group, attempt))
+}
+
+fn ignored_signal(group: &Group<'_>, attempt: &Attempt<'_>) -> Option<Diagnosis> {
+    let &Attempt {
+        alloc,
+        task,
+        ref life,
+    } = attempt;
+    let end = life.request.and(life.end)?;
+    let written = group.version(alloc).task(group.name, task);
+    let signal = written["KillSignal"]
+        .as_str()
+        .filter(|name| !name.is_empty());
+    if !end.is_sigkill() || signal == Some("SIGKILL") || end.is_out_of_memory() {
+        return None;
+    }
+    let place = group.place(alloc, &GroupSetting::KillTimeout(task.to_owned()));
+    let text = format!(
+        "{} did not end on {}, so Nomad killed it after {:?} (`kill_timeout`, {place}), with whatever it was doing",
+        group.task_title(alloc, task),
+        signal.unwrap_or("its signal to stop"),
+        Duration::from_nanos(
+            written["KillTimeout"]
+                .as_u64()
+                .unwrap_or(DEFAULT_KILL_TIMEOUT_NANOS)
+        ),
+    );
+    let remedy = "let the program end on that signal, or set `kill_signal`";
+    Some(Diagnosis::new(
+        &group.job.id,
+        problem(text).at(place).with_remedy(": ", remedy),
+        false,
+    ))
 }
 
 /// Returns a warning if a changed job has a `poststart` task whose end was not seen. It may fail later.
