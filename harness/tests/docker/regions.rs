@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use nomad_harness::ClusterBuilder;
+use nomad_harness::{ClusterBuilder, Rehearsal};
 use rehearse_cluster::cluster::{BuilderInternals as _, StartError};
 use rehearse_cluster::local::UpError;
 
@@ -17,6 +17,18 @@ crate::tests! {
 
 /// How long to wait for a token that must not be copied to another region. Normally this takes a second.
 const TOO_LONG: Duration = Duration::from_secs(30);
+
+const ROTATION: &str = r#"scenario "rotation" {
+  description = "a step reaches the agents of all regions"
+  needs {
+    servers = 1
+    clients = 1
+  }
+  rotate_certificate {
+    on = everyone
+  }
+}
+"#;
 
 /// Returns a cluster of real Nomad with one server in each of two regions.
 fn of_nomad(sandbox: &Sandbox) -> ClusterBuilder {
@@ -80,6 +92,12 @@ async fn two_regions_of_nomad_itself_are_federated_and_share_tokens() {
         assert_ne!(own[0].name, node);
     }
     assert_eq!(cluster.leader().await.unwrap().name().as_str(), "server-1");
+
+    let file = sandbox.folder.path().join("rotation.scenario.hcl");
+    std::fs::write(&file, ROTATION).unwrap();
+    let rotation = Rehearsal::new(file.display().to_string());
+    drop(rotation.verify_on(&cluster).await.unwrap());
+
     cluster.tear_down().await.unwrap();
     sandbox.assert_nothing_left(&name).await;
 }
