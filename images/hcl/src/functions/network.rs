@@ -82,7 +82,9 @@ struct Network {
 impl Network {
     fn parse(text: &str) -> Result<Self, String> {
         let wrong = || format!("`{text}` is not a network in CIDR notation, e.g. 10.0.0.0/16");
-        let network: ipnet::IpNet = text.parse().map_err(|_| wrong())?;
+        // Nomad and Terraform read `010` as 10.
+        let without_zeros = regex::regex!(r"\b0+([0-9])").replace_all(text, "$1");
+        let network: ipnet::IpNet = without_zeros.parse().map_err(|_| wrong())?;
         let (address, bits) = match network.addr() {
             IpAddr::V4(address) => (u128::from(u32::from(address)), 32),
             IpAddr::V6(address) => (u128::from(address), 128),
