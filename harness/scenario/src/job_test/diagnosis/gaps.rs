@@ -25,6 +25,17 @@ impl<'s> Group<'s> {
         })
     }
 
+    /// Returns whether all instances were stopped at about this time, and no new one was healthy before the last stop.
+    fn stops_as_a_whole(&self, at_ms: f64, together_ms: f64) -> bool {
+        let end_ms = at_ms + together_ms;
+        let stops = self.iter().filter_map(|alloc| alloc.stop_ms);
+        let last_stop_ms = stops.filter(|stop| *stop <= end_ms).fold(at_ms, f64::max);
+        self.running_at(end_ms).all(|alloc| {
+            let is_new = alloc.created_ms > at_ms - together_ms;
+            is_new && alloc.healthy_ms.is_none_or(|at| at > last_stop_ms)
+        })
+    }
+
     fn starts_ms(&self) -> impl Iterator<Item = f64> {
         self.iter().filter_map(ReportedAllocation::started_ms)
     }
@@ -56,10 +67,7 @@ pub(super) fn incidents(seen: &RunObservations, group: &Group<'_>) -> Vec<Incide
             // The scheduler also stops a failed allocation when it replaces it.
             && alloc.status != ClientStatus::Failed
         {
-            if group
-                .running_at(at + seen.together_ms)
-                .all(|other| other.created_ms > at - seen.together_ms)
-            {
+            if group.stops_as_a_whole(at, seen.together_ms) {
                 let is_drained = seen
                     .hits
                     .iter()
