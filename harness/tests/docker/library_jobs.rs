@@ -216,7 +216,6 @@ async fn a_lost_request_has_its_cause_and_line() {
     let cause = report.cause().unwrap();
     assert!(cause.contains("`client-1` was lost"), "{cause}");
     web.settled().await.unwrap();
-    cluster.drain(&client).await.unwrap();
 }
 
 async fn up_gives_clients_a_volume_and_files_without_a_job() {
