@@ -146,7 +146,6 @@ pub enum BootError {
     /// Docker returned an error.
     #[error(transparent)]
     Docker(#[from] DockerError),
-    /// The files of the container cannot be read.
     #[error("cannot read the files of the container")]
     Archive(#[from] std::io::Error),
 }

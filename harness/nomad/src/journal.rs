@@ -32,29 +32,20 @@ enum JournalLine<E> {
 /// The journal cannot be written, so no change may be made.
 #[derive(Debug, thiserror::Error)]
 pub enum JournalError {
-    /// Another process is changing the cluster.
     #[error("another process is changing this cluster (it has locked `{}`)", .path.display())]
-    Busy {
-        /// The file.
-        path: PathBuf,
-    },
-    /// A line cannot be parsed.
+    Busy { path: PathBuf },
     #[error("cannot parse `{}`:{line}: {reason}", .path.display())]
     Unreadable {
-        /// The file.
         path: PathBuf,
         /// The line, from 1.
         line: usize,
-        /// The cause.
         reason: String,
     },
     /// The system refused an operation.
     #[error("cannot {action} the heal journal `{}`", .path.display())]
     Disk {
         action: &'static str,
-        /// The file.
         path: PathBuf,
-        /// The cause.
         #[source]
         source: io::Error,
     },

@@ -38,9 +38,7 @@ pub enum PollError {
     /// The deadline passed.
     #[error("{what}: not within {:?}; last seen: {last_seen}", rounded(*.after))]
     TimedOut {
-        /// The condition.
         what: String,
-        /// The deadline.
         after: Duration,
         /// The result of the last complete check.
         last_seen: String,
@@ -48,7 +46,6 @@ pub enum PollError {
     /// The condition can no longer be met.
     #[error("{what}: no longer possible after {:?}: {seen}", rounded(*.after))]
     Hopeless {
-        /// The condition.
         what: String,
         /// How long it was waited for.
         after: Duration,
@@ -58,7 +55,6 @@ pub enum PollError {
     /// The condition was not met all the time.
     #[error("{what}: broken after {:?}: {seen}", rounded(*.after))]
     Broken {
-        /// The condition.
         what: String,
         /// How long it was met.
         after: Duration,

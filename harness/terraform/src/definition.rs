@@ -117,18 +117,11 @@ pub enum DefinitionError {
         #[source]
         source: std::io::Error,
     },
-    /// It contains no configuration files.
     #[error("`{}` is not a Terraform configuration: it has no file ending in `.tf`, `.tofu` or `.tf.json`", dir.display())]
-    Empty {
-        /// The folder.
-        dir: PathBuf,
-    },
+    Empty { dir: PathBuf },
     /// It contains only a configuration for Terragrunt, which uses one for Terraform.
     #[error("`{}` is a configuration for Terragrunt: run `terragrunt init`, and use the directory that it makes in `.terragrunt-cache`, with its `inputs` as variables", dir.display())]
-    Terragrunt {
-        /// The folder.
-        dir: PathBuf,
-    },
+    Terragrunt { dir: PathBuf },
     /// Some files have syntax errors. Contains all of them.
     #[error("{}", crate::one_per_line(.0))]
     Syntax(Vec<SyntaxError>),

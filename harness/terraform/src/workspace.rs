@@ -31,21 +31,16 @@ pub enum StateError {
     /// It is stored elsewhere.
     #[error("the state of `{}` is not in the directory, but in the backend `{backend}`", dir.display())]
     Elsewhere {
-        /// The folder.
         dir: PathBuf,
         /// Type of the backend, e.g. `s3`.
         backend: String,
     },
     /// The workspace's name is invalid, so there cannot be a file.
     #[error("`{workspace}` is not a valid name for a workspace")]
-    Name {
-        /// The name.
-        workspace: String,
-    },
+    Name { workspace: String },
     /// Nothing was applied in this workspace.
     #[error("the workspace `{workspace}`, which is selected in `{}`, has no state: `{}` does not exist", dir.display(), file.display())]
     None {
-        /// The folder.
         dir: PathBuf,
         workspace: String,
         /// The expected path of its state.

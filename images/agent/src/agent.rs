@@ -52,7 +52,6 @@ pub(crate) enum AgentError {
     /// The version to follow is not supported.
     #[error("`REHEARSE_FOLLOWED_VERSION`: {0}")]
     CannotFollow(#[from] CannotFollow),
-    /// The time scale is not a number above 0.
     #[error("`{TIME_SCALE}` is `{0}`: expected a number above 0")]
     TimeScale(String),
 }

@@ -71,7 +71,6 @@ impl fmt::Display for Site {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{}:{}:{}: {message}", site.file.display(), site.line, site.column)]
 pub struct SyntaxError {
-    /// The position.
     pub site: Site,
     /// What was expected.
     pub message: String,

@@ -59,7 +59,6 @@ pub enum ConnectError {
     /// This user may not use the socket.
     #[error("no permission to talk to the Docker daemon at `{address}`")]
     Permission { address: String },
-    /// This kind of address is not supported.
     #[error("Docker address `{address}` is not supported: expected unix://PATH or tcp://HOST:PORT")]
     Scheme { address: String },
     /// The engine is too old.
@@ -74,20 +73,9 @@ pub enum ConnectError {
     },
     /// The configuration of the docker command, or one of its files for TLS, is wrong.
     #[error("the docker command's configuration {} cannot be used: {reason}", path.display())]
-    Config {
-        /// The file.
-        path: PathBuf,
-        /// The error.
-        reason: String,
-    },
-    /// The configuration of the docker command names a context that does not exist or cannot be read.
+    Config { path: PathBuf, reason: String },
     #[error("docker context `{name}` cannot be read: {reason}")]
-    Context {
-        /// The context.
-        name: String,
-        /// The error.
-        reason: String,
-    },
+    Context { name: String, reason: String },
     /// One of the others, for a cluster that could also run without Docker.
     #[error(transparent)]
     ForNewCluster(Box<ConnectError>),

@@ -30,7 +30,6 @@ pub enum ProbeError {
     /// A request to Docker failed.
     #[error(transparent)]
     Docker(#[from] DockerError),
-    /// The image could not be made.
     #[error("cannot make the probe's image")]
     Image(#[source] std::io::Error),
 }

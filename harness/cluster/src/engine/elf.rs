@@ -14,19 +14,12 @@ use rehearse_nomad::spec::Arch;
 /// Why a program cannot run in a container.
 #[derive(Debug, thiserror::Error)]
 pub enum ElfError {
-    /// The file cannot be read.
     #[error("it cannot be read")]
     Read(#[from] std::io::Error),
-    /// It is not a 64-bit ELF file.
     #[error("it is not a 64-bit Linux program (ELF): {0}")]
     NotElf(String),
-    /// A library was not found.
     #[error("its library `{library}` is not on this machine (looked in {looked})")]
-    Missing {
-        library: String,
-        /// The folders.
-        looked: String,
-    },
+    Missing { library: String, looked: String },
 }
 
 /// The facts in a program's header.

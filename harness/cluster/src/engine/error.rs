@@ -23,57 +23,39 @@ pub enum EngineError {
     /// There is no such defect.
     #[error(transparent)]
     UnknownPlant(#[from] rehearse_tools::plant::UnknownPlant),
-    /// There is no program for the simulator.
     #[error("the simulator needs a Linux program for {arch}: {reason}")]
     NoSimulator {
-        /// The architecture.
         arch: Arch,
         /// What was not found.
         reason: String,
     },
     /// No binary was given, and none is on `PATH`.
     #[error("no Nomad binary for {arch}: none was given, and there is no `nomad` on PATH")]
-    NoBinary {
-        /// The architecture.
-        arch: Arch,
-    },
-    /// The file does not exist.
+    NoBinary { arch: Arch },
     #[error("there is no file `{}`", .path.display())]
-    NoSuchFile {
-        /// The file.
-        path: PathBuf,
-    },
+    NoSuchFile { path: PathBuf },
     /// A folder was given instead of the program.
     #[error("`{}` is a directory, expected the program itself{}", .path.display(), if .holds.is_some() { "" } else { ", and there is no `nomad` in it" })]
     IsFolder {
-        /// The folder.
         path: PathBuf,
         /// The program in that folder, if there is one.
         holds: Option<PathBuf>,
         /// The architecture that it was given for.
         arch: Arch,
     },
-    /// It is not a file, or not executable.
     #[error("`{}` is not an executable file", .path.display())]
-    NotExecutable {
-        /// The file.
-        path: PathBuf,
-    },
+    NotExecutable { path: PathBuf },
     /// The file is not an ELF program, or a library is missing.
     #[error("`{}` cannot run in a Linux container", .path.display())]
     Elf {
-        /// The file.
         path: PathBuf,
-        /// The cause.
         #[source]
         source: ElfError,
     },
     /// The file is for another architecture.
     #[error("`{}` is built for {found}, expected {expected}", .path.display())]
     OtherArch {
-        /// The file.
         path: PathBuf,
-        /// Its architecture.
         found: String,
         /// The architecture that is needed.
         expected: Arch,
@@ -85,7 +67,6 @@ pub enum EngineError {
     NotNomad {
         /// The file or the image.
         subject: String,
-        /// Its output.
         said: String,
     },
     /// The version is not the expected one.
@@ -96,17 +77,13 @@ pub enum EngineError {
         found: Version,
         expected: Version,
     },
-    /// No image was given.
     #[error("engine `image` needs an image")]
     NoImage,
-    /// The image could not be pulled.
     #[error("cannot pull image `{reference}` for {arch}")]
     Pull {
         /// The name of the image.
         reference: String,
-        /// The architecture.
         arch: Arch,
-        /// The cause.
         #[source]
         source: DockerError,
     },
@@ -115,25 +92,20 @@ pub enum EngineError {
     ImageArch {
         /// The name of the image.
         reference: String,
-        /// Its architecture.
         found: String,
         /// The architecture that is needed.
         expected: Arch,
     },
-    /// The release is not available.
     #[error("cannot get the release of Nomad {version} for {arch}")]
     Release {
         version: Version,
-        /// The architecture.
         arch: Arch,
-        /// The cause.
         #[source]
         source: Box<ReleaseError>,
     },
     /// The release that the user's machines install is not in the cache.
     #[error("your files install Nomad {version}, and `--pull never` forbids its download")]
     DownloadForbidden { version: Version },
-    /// The simulator can only be upgraded to a version.
     #[error("a simulated agent can be upgraded to a version (e.g. `1.8.4`), not to `{asked}`")]
     SimulatedUpgrade {
         /// The requested upgrade.
@@ -145,13 +117,11 @@ pub enum EngineError {
     /// The Docker engine refused a request.
     #[error(transparent)]
     Docker(#[from] DockerError),
-    /// There is no image for scripts, and it cannot be made here.
     #[error("cannot make an image for running scripts: {missing}")]
     NoWorkbench {
         /// What is missing.
         missing: String,
     },
-    /// The agents run as processes, and the request needs containers.
     #[error("{what} needs containers, but the agents of this cluster run as processes")]
     NeedsContainers {
         /// What needs containers.

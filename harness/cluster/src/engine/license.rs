@@ -28,23 +28,13 @@ impl fmt::Debug for License {
 /// Why there is no licence.
 #[derive(Debug, thiserror::Error)]
 pub enum LicenseError {
-    /// The version is an Enterprise build, and no licence was given.
     #[error("Nomad {version} is an Enterprise build: its servers do not run without a licence")]
     Missing { version: Version },
-    /// The file cannot be read.
     #[error("the licence `{path}` cannot be read")]
-    Unreadable {
-        /// The file.
-        path: PathBuf,
-        /// The cause.
-        source: io::Error,
-    },
+    Unreadable { path: PathBuf, source: io::Error },
     /// The file contains no licence.
     #[error("`{path}` is empty: expected the text of a Nomad Enterprise licence")]
-    Empty {
-        /// The file.
-        path: PathBuf,
-    },
+    Empty { path: PathBuf },
 }
 
 /// Returns the licence for servers of this version: from the requested file, or from

@@ -27,18 +27,14 @@ pub enum RestartError {
     /// The user did not provide a command.
     #[error("no command was given for it (`--restart-engine-with COMMAND`)")]
     NotAllowed,
-    /// The command could not be started.
     #[error("cannot run `{command}`")]
     Run {
         command: String,
-        /// The cause.
         #[source]
         source: std::io::Error,
     },
-    /// The command failed.
     #[error("`{command}` failed with {status}: run it yourself to see its output")]
     Failed { command: String, status: ExitStatus },
-    /// The command did not end.
     #[error("`{command}` did not end within {} s and was killed", COMMAND_WITHIN.as_secs())]
     Endless { command: String },
     /// The engine did not end.

@@ -145,14 +145,11 @@ pub enum OpenError {
     /// It never became ready, or its removal was interrupted.
     #[error("cluster `{name}` was only partly created or partly removed")]
     HalfMade { name: String },
-    /// It runs on another Docker engine.
     #[error("cluster `{name}` runs on another Docker daemon (its ID is `{engine}`)")]
     OtherDocker { name: String, engine: String },
-    /// Its certificates cannot be used.
     #[error("the certificates of cluster `{name}` cannot be used")]
     Api {
         name: String,
-        /// The cause.
         #[source]
         source: ApiError,
     },

@@ -328,10 +328,8 @@ pub(super) fn container(
 /// Why an agent's files cannot be created.
 #[derive(Debug, thiserror::Error)]
 pub enum AgentSetupError {
-    /// Its certificate.
     #[error(transparent)]
     Tls(#[from] TlsError),
-    /// Its configuration.
     #[error(transparent)]
     Config(#[from] ConfigError),
 }

@@ -21,10 +21,8 @@ pub enum ToolError {
     /// The Docker engine refused a request.
     #[error(transparent)]
     Docker(#[from] DockerError),
-    /// The image does not contain the built-in program.
     #[error("image `{image}` does not contain `{BUILT_IN}`, which is needed for this")]
     NoTool { image: String },
-    /// The agents' data were in memory and are lost.
     #[error("the agents' data were in memory and are lost")]
     DataGone,
     /// Vault could not be unsealed.
@@ -42,7 +40,6 @@ pub enum ToolError {
         command: String,
         /// Its exit code.
         code: i64,
-        /// Its output.
         said: String,
     },
 }

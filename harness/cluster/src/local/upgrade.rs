@@ -24,10 +24,8 @@ static RECORD: Mutex<()> = Mutex::new(());
 /// Why an agent could not be upgraded.
 #[derive(Debug, thiserror::Error)]
 pub enum UpgradeError {
-    /// The cluster was created without a version to upgrade to.
     #[error("the cluster has no version to upgrade to (`--upgrade-to`)")]
     NoVersion,
-    /// The image for the upgrade was removed.
     #[error("image `{image}` for the upgrade was removed: `rehearse up` creates it again")]
     NoImage { image: String },
     /// The image for an upgrade in place lacks Nomad.

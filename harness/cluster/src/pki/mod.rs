@@ -49,7 +49,6 @@ pub enum CreateError {
     /// A certificate could not be made.
     #[error(transparent)]
     Tls(#[from] TlsError),
-    /// A file could not be written.
     #[error("cannot write `{}`", path.display())]
     Io {
         /// The file or folder.

@@ -23,7 +23,6 @@ pub enum RotateError {
     /// Files of the authority cannot be read.
     #[error("cannot read `{}`, which is needed to sign certificates", path.display())]
     Authority {
-        /// The file.
         path: PathBuf,
         /// The error of the operating system.
         #[source]
@@ -32,7 +31,6 @@ pub enum RotateError {
     /// The folder belongs to another region.
     #[error("`{}` has no certificate of region `{region}`: expected `{}`", dir.display(), file.display())]
     Region {
-        /// The folder.
         dir: PathBuf,
         region: String,
         /// The file that was expected.

@@ -11,7 +11,6 @@ pub enum TfvarsError {
     /// The existing file has a syntax error. It is not overwritten.
     #[error("{}:{line}:{column}: {message}", path.display())]
     Syntax {
-        /// The file.
         path: PathBuf,
         /// Line, from 1.
         line: usize,
@@ -23,7 +22,6 @@ pub enum TfvarsError {
     /// The file could not be read or written.
     #[error("cannot write `{}`", path.display())]
     Io {
-        /// The file.
         path: PathBuf,
         /// The error of the operating system.
         #[source]

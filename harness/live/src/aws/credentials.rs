@@ -71,7 +71,6 @@ pub enum CredentialsError {
     NotRead {
         /// The name of the profile.
         profile: String,
-        /// The setting.
         by: String,
     },
     /// The environment sets an identity whose credentials only AWS's own tools can get.
@@ -79,10 +78,7 @@ pub enum CredentialsError {
     Identity { variable: &'static str },
     /// The command `aws` returned no credentials.
     #[error("`aws configure export-credentials` returned no credentials: {reason}")]
-    Command {
-        /// The cause.
-        reason: String,
-    },
+    Command { reason: String },
     /// Only one part of the credentials is there.
     #[error("the AWS credentials are incomplete: {missing}")]
     Half {
@@ -93,11 +89,7 @@ pub enum CredentialsError {
     #[error(
         "`credential_process` of the AWS profile `{profile}` returned no credentials: {reason}"
     )]
-    Process {
-        profile: String,
-        /// The cause.
-        reason: String,
-    },
+    Process { profile: String, reason: String },
 }
 
 impl CredentialsError {

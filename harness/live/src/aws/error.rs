@@ -8,12 +8,8 @@ use super::wire::AwsResponse;
 /// Why a call to AWS failed.
 #[derive(Debug, thiserror::Error)]
 pub enum AwsError {
-    /// The client could not be created.
     #[error("cannot create a client for AWS: {reason}")]
-    Client {
-        /// The cause.
-        reason: String,
-    },
+    Client { reason: String },
     /// There are no credentials.
     #[error(transparent)]
     Credentials(#[from] CredentialsError),
@@ -21,7 +17,6 @@ pub enum AwsError {
     #[error("`{action}`: no response from {endpoint} after {tries} attempts: {reason}")]
     Unreachable {
         action: String,
-        /// The address.
         endpoint: String,
         /// The innermost cause.
         reason: String,
@@ -44,11 +39,7 @@ pub enum AwsError {
     },
     /// The reply does not have the documented format.
     #[error("cannot parse the reply to `{action}`: {reason}")]
-    Unreadable {
-        action: String,
-        /// The cause.
-        reason: String,
-    },
+    Unreadable { action: String, reason: String },
 }
 
 fn attempts(tries: u32) -> String {

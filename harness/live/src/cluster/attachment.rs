@@ -52,24 +52,13 @@ pub struct ApiCredentialFiles {
 /// Why the file does not describe a cluster.
 #[derive(Debug, thiserror::Error)]
 pub enum AttachmentError {
-    /// It is not JSON.
     #[error("`{from}` is not JSON: {reason}")]
-    NotJson {
-        /// The file.
-        from: String,
-        /// The cause.
-        reason: String,
-    },
-    /// There are no outputs.
+    NotJson { from: String, reason: String },
     #[error("`{from}` has no outputs: run `terraform apply` first, or the cluster was destroyed")]
-    Empty {
-        /// The file.
-        from: String,
-    },
+    Empty { from: String },
     /// Outputs are missing or invalid.
     #[error("`{from}` does not describe a cluster: {}", .problems.join("; "))]
     Wrong {
-        /// The file.
         from: String,
         /// All problems.
         problems: Vec<String>,

@@ -39,7 +39,6 @@ pub struct MachineDiscovery {
 #[derive(Debug, thiserror::Error)]
 #[error("refusing to change cluster `{name}`: {}", .reasons.join("; "))]
 pub struct Refused {
-    /// The cluster.
     pub name: String,
     /// The reason for each agent.
     pub reasons: Vec<String>,

@@ -46,14 +46,11 @@ pub use machines::{AwsTimeouts, LiveMachines, MachineError};
 /// Why Nomad's API cannot be accessed.
 #[derive(Debug, thiserror::Error)]
 pub enum ApiConnectError {
-    /// A file cannot be read.
     #[error("cannot read the {what} `{}`", .path.display())]
     File {
         /// `authority's certificate`, `token`, ...
         what: &'static str,
-        /// The file.
         path: PathBuf,
-        /// The cause.
         #[source]
         source: std::io::Error,
     },

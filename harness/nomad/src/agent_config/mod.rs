@@ -102,7 +102,6 @@ pub enum ConfigError {
         /// The last version that supports it.
         last: Option<(u64, u64, u64)>,
     },
-    /// The key is a block, not a value.
     #[error("agent configuration key `{key}` is a block (expected one of {known})")]
     Block {
         key: String,

@@ -36,7 +36,6 @@ pub enum SecretError {
         "invalid path of a secret `{0}`: expected `STORE/NAME`, or `STORE/data/NAME` for version 2"
     )]
     Path(String),
-    /// Its store exists, in the other version.
     #[error("secret `{0}` needs a store of version {version}, but that store has the other version: write `STORE/data/NAME` for version 2, and `STORE/NAME` for version 1", version = *.1 as u8)]
     OtherStore(String, Store),
     /// Vault refused it, or did not answer.

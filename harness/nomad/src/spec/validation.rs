@@ -206,7 +206,6 @@ pub enum SpecProblem {
          `-`, but no `-` at the beginning or end, and each region only once (its agents' names begin with it)"
     )]
     FurtherRegion { region: String },
-    /// There are too many regions.
     #[error("too many regions: {regions} in addition to the first, expected at most {most}")]
     Regions {
         /// The number of additional regions.

@@ -18,7 +18,6 @@ pub enum JobFileReadError {
     /// The operating system returned an error, or the file is not UTF-8.
     #[error("cannot read `{}`", path.display())]
     Read {
-        /// The file.
         path: PathBuf,
         #[source]
         source: std::io::Error,
@@ -29,7 +28,6 @@ pub enum JobFileReadError {
         path.display(), size.map_or_else(|| "no end".to_owned(), in_mib), in_mib(SIZE_MAX)
     )]
     TooLarge {
-        /// The file.
         path: PathBuf,
         /// Its size in bytes, if known.
         size: Option<u64>,

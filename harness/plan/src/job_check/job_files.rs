@@ -17,10 +17,8 @@ pub struct JobFileToCheck {
 /// Why a job file, or a folder with job files, cannot be read.
 #[derive(Debug, thiserror::Error)]
 pub enum JobFileError {
-    /// The folder cannot be read.
     #[error("cannot read `{}`", path.display())]
     Folder {
-        /// The folder.
         path: PathBuf,
         /// The operating system's error.
         source: std::io::Error,

@@ -56,15 +56,12 @@ pub enum SideError {
     #[error("cannot read `{}`", path.display())]
     Read {
         path: PathBuf,
-        /// The cause.
         #[source]
         source: std::io::Error,
     },
-    /// The file is not a report.
     #[error("`{}` is not the report of a run: line {}, column {}: {source}", path.display(), source.line(), source.column())]
     Json {
         path: PathBuf,
-        /// The cause.
         #[source]
         source: serde_json::Error,
     },
@@ -78,7 +75,6 @@ pub enum SideError {
     /// The file is an inventory, but no valid one.
     #[error(transparent)]
     Inventory(#[from] InventoryError),
-    /// There is no report.
     #[error("no report of a run in `{}` (expected `result.json`, or directories that contain one)", path.display())]
     Empty { path: PathBuf },
 }

@@ -275,7 +275,6 @@ impl fmt::Display for AgentSelector {
 /// No agent could be chosen.
 #[derive(Debug, thiserror::Error)]
 pub enum PickError {
-    /// There is no leader.
     #[error("cannot determine the leader: {0}")]
     NoLeader(#[source] PollError),
     /// No agent has this role or name.
@@ -286,7 +285,6 @@ pub enum PickError {
         /// The existing agents.
         known: String,
     },
-    /// The job has no running allocation.
     #[error("no running allocation of `{job}`: {seen}")]
     RunsNowhere {
         job: String,

@@ -227,11 +227,9 @@ pub enum LibraryError {
     #[error("cannot read `{}`", path.display())]
     Read {
         path: PathBuf,
-        /// The cause.
         #[source]
         source: std::io::Error,
     },
-    /// No script matches.
     #[error("no scenario matches `{pattern}`{hint}")]
     Unmatched {
         /// The name or pattern that was given.

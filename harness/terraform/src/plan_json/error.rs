@@ -7,55 +7,36 @@ use super::{FORMAT, STANDARD_INPUT, WITHOUT_PLAN};
 /// Why a file cannot be read as output of Terraform.
 #[derive(Debug, thiserror::Error)]
 pub enum PlanJsonError {
-    /// It cannot be read.
     #[error("cannot read `{}`", path.display())]
     Io {
-        /// The file.
         path: PathBuf,
         /// The operating system's error.
         #[source]
         source: std::io::Error,
     },
-    /// It is not valid JSON.
     #[error("{}:{line}:{column}: {message} (expected the JSON of a plan, a state or a test)", path.display())]
     Syntax {
-        /// The file.
         path: PathBuf,
         /// Line, from 1.
         line: usize,
         /// Column, from 1.
         column: usize,
-        /// The error.
         message: String,
     },
-    /// It is other JSON.
     #[error("`{}` is {found}; expected what `terraform show -json` or `terraform test -json -verbose` print", path.display())]
     Other {
-        /// The file.
         path: PathBuf,
         /// A description of its content.
         found: &'static str,
     },
     /// It is a binary plan from `terraform plan -out`.
     #[error("`{}` is a saved plan, which only Terraform can read", path.display())]
-    Stored {
-        /// The file.
-        path: PathBuf,
-    },
+    Stored { path: PathBuf },
     /// Its format is newer than this program, or older than Terraform 1.0.
     #[error("`{}` has format version `{found}`; expected {FORMAT}.x", path.display())]
-    Format {
-        /// The file.
-        path: PathBuf,
-        /// Its version.
-        found: String,
-    },
-    /// It contains no resources.
+    Format { path: PathBuf, found: String },
     #[error("`{}` contains no resources: the cluster was destroyed, or never created", path.display())]
-    Empty {
-        /// The file.
-        path: PathBuf,
-    },
+    Empty { path: PathBuf },
 }
 
 impl PlanJsonError {

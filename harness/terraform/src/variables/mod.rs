@@ -79,7 +79,6 @@ pub enum VariableError {
         /// Its declared type.
         expected: Option<String>,
         description: Option<String>,
-        /// Its declaration.
         site: Site,
     },
     /// Its value has the wrong type.
@@ -97,7 +96,6 @@ pub enum VariableError {
         name: String,
         /// The error message from the configuration.
         message: String,
-        /// The condition.
         site: Site,
     },
     /// An option sets a variable that is not declared. Terraform rejects this too.
@@ -106,7 +104,6 @@ pub enum VariableError {
         name: String,
         /// A declared variable with a similar name.
         nearest: Option<String>,
-        /// The option.
         site: Site,
     },
     /// A file or option with values has a syntax error.
@@ -115,7 +112,6 @@ pub enum VariableError {
     /// A file with values cannot be read.
     #[error("cannot read `{}`: {message}", path.display())]
     Unreadable {
-        /// The file.
         path: PathBuf,
         /// The operating system's error.
         message: String,

@@ -61,7 +61,6 @@ pub(super) struct Allocs {
 /// Why a user's request was not passed on.
 #[derive(Debug, thiserror::Error, PartialEq, Eq)]
 pub(crate) enum AllocRequestError {
-    /// The allocation is not on this node.
     #[error("Unknown allocation \"{0}\"")]
     UnknownAllocation(String),
     /// The allocation has no such task.

@@ -58,13 +58,8 @@ pub(crate) enum StartError {
         /// The command in the job.
         command: String,
     },
-    /// The file exists, but cannot be executed.
     #[error("failed to start task: {path:?}: permission denied, or not an executable file")]
-    NotExecutable {
-        /// The file.
-        path: PathBuf,
-    },
-    /// Its log files cannot be opened.
+    NotExecutable { path: PathBuf },
     #[error("failed to open log files in {dir:?}: {source}")]
     Logs {
         /// The directory of the log files.
@@ -75,7 +70,6 @@ pub(crate) enum StartError {
     /// The operating system could not start the process.
     #[error("failed to start task: {path:?}: {source}")]
     Spawn {
-        /// The program.
         path: PathBuf,
         /// The operating system's error.
         source: io::Error,

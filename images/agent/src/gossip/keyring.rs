@@ -20,11 +20,7 @@ pub(crate) enum KeyringError {
     Key(#[from] KeyError),
     /// The file is not a keyring, or cannot be read or written.
     #[error("cannot use the keyring `{path}`: {problem}")]
-    File {
-        /// The file.
-        path: PathBuf,
-        problem: String,
-    },
+    File { path: PathBuf, problem: String },
 }
 
 /// The keys of a server.

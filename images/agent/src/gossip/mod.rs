@@ -68,11 +68,9 @@ pub(crate) struct GossipSettings {
 /// Why gossip cannot start.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum GossipError {
-    /// It cannot listen on the address.
     #[error("cannot listen on `{address}` for gossip")]
     Bind {
         address: SocketAddr,
-        /// The cause.
         #[source]
         source: std::io::Error,
     },

@@ -13,10 +13,7 @@ const NONCE: usize = 12;
 /// The key has the wrong length.
 #[derive(Debug, thiserror::Error)]
 #[error("gossip key has {0} bytes: expected 16, 24 or 32")]
-pub(crate) struct KeyError(
-    /// The length.
-    pub usize,
-);
+pub(crate) struct KeyError(pub usize);
 
 /// A cluster's key.
 #[derive(Clone)]

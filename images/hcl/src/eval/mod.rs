@@ -30,9 +30,7 @@ use super::{operators, outdated};
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{}: {message}", site.exact())]
 pub struct EvalError {
-    /// The position.
     pub site: Site,
-    /// The problem.
     pub message: String,
     /// [`Why::Error`], or another reason if Terraform may accept it.
     pub why: Why,

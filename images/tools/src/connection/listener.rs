@@ -55,9 +55,7 @@ impl Kind {
 #[error("cannot listen on `{address}` for {kind:?}")]
 pub struct ListenerError {
     pub address: SocketAddr,
-    /// The service.
     pub kind: Kind,
-    /// The cause.
     #[source]
     pub source: std::io::Error,
 }

@@ -32,7 +32,6 @@ pub enum RpcError {
     /// There was no connection, so nothing was sent.
     #[error("{}: dial tcp {to}: {problem}", Self::NOT_CONNECTED)]
     Connect {
-        /// The address.
         to: SocketAddr,
         /// The cause, if possible with Go's message.
         problem: String,

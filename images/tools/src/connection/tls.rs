@@ -45,14 +45,11 @@ pub struct TlsSettings {
 /// Why the settings cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum TlsError {
-    /// A file is missing, or cannot be read.
     #[error("cannot read `{key}` file `{path}`")]
     Read {
         /// The configuration key of the file.
         key: &'static str,
-        /// The file.
         path: PathBuf,
-        /// The cause.
         #[source]
         source: std::io::Error,
     },
@@ -61,16 +58,13 @@ pub enum TlsError {
     Content {
         /// The configuration key of the file.
         key: &'static str,
-        /// The file.
         path: PathBuf,
         problem: String,
     },
     /// The certificate does not match the key, or the authority is not valid.
     #[error("certificate `{path}` cannot be used: {source}")]
     Unusable {
-        /// The certificate.
         path: PathBuf,
-        /// The cause.
         #[source]
         source: rustls::Error,
     },

@@ -63,11 +63,9 @@ pub(super) enum AfterError {
     /// The kernel does not return its rules.
     #[error(transparent)]
     Net(#[from] NetError),
-    /// The command cannot be started.
     #[error("cannot run `{command}`: {source}")]
     Run {
         command: String,
-        /// The cause.
         source: std::io::Error,
     },
 }

@@ -38,7 +38,6 @@ const FIRST_S390X: Version = Version::new(1, 7, 0);
 /// A release that does not exist or is not supported, as known without network access.
 #[derive(Debug, thiserror::Error, PartialEq, Eq)]
 pub enum Unavailable {
-    /// The version is too old to be supported.
     #[error("Nomad `{version}` is too old: the oldest supported version is `1.1.0`")]
     TooOld {
         /// The requested version.
@@ -62,7 +61,6 @@ pub enum Unavailable {
         /// The last patch of the Community Edition with the same minor version.
         last: Version,
     },
-    /// HashiCorp has withdrawn this version.
     #[error("Nomad `{version}` was withdrawn by HashiCorp: {reason}; use `{instead}`")]
     Withdrawn {
         /// The requested version.
@@ -71,7 +69,6 @@ pub enum Unavailable {
         /// The version that fixed it.
         instead: Version,
     },
-    /// There is no build for this architecture.
     #[error("HashiCorp publishes no Nomad `{version}` for `{arch}`: {exists}")]
     NoBuild {
         /// The requested version.

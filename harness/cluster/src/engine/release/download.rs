@@ -35,30 +35,19 @@ const LARGEST: u64 = 2 << 30;
 pub enum DownloadError {
     /// The server does not have this file.
     #[error("`{url}` does not exist (404)")]
-    NotFound {
-        /// The address.
-        url: String,
-    },
-    /// The server returned another status.
+    NotFound { url: String },
     #[error("`{url}` returned {status}, expected 200")]
-    Status {
-        /// The address.
-        url: String,
-        status: StatusCode,
-    },
+    Status { url: String, status: StatusCode },
     /// The server did not accept a connection.
     #[error("`{url}` cannot be reached")]
     Unreachable {
-        /// The address.
         url: String,
-        /// The cause.
         #[source]
         source: reqwest::Error,
     },
     /// The server sent nothing for too long.
     #[error("`{url}` sent nothing for {}, after {}", seconds(.after), amount(*.received, *.total))]
     Stalled {
-        /// The address.
         url: String,
         /// Bytes received so far, including earlier transfers.
         received: u64,
@@ -70,38 +59,25 @@ pub enum DownloadError {
     /// The server was reached, but failed before the end of the file.
     #[error("the transfer of `{url}` was interrupted after {}", amount(*.received, *.total))]
     Broken {
-        /// The address.
         url: String,
         /// Bytes received so far, including earlier transfers.
         received: u64,
         /// Size of the file in bytes, if the server reported it.
         total: Option<u64>,
-        /// The cause.
         #[source]
         source: Option<reqwest::Error>,
     },
     /// The file is too large.
     #[error("refusing `{url}`: larger than the {limit}-byte limit")]
-    TooLarge {
-        /// The address.
-        url: String,
-        limit: u64,
-    },
-    /// The file could not be written.
+    TooLarge { url: String, limit: u64 },
     #[error("cannot write `{}`", .path.display())]
     Disk {
-        /// The file.
         path: PathBuf,
-        /// The cause.
         #[source]
         source: io::Error,
     },
-    /// This machine has no root certificates.
     #[error("`{url}` cannot be trusted: this machine has no root certificates")]
-    NoRoots {
-        /// The address.
-        url: String,
-    },
+    NoRoots { url: String },
     /// The HTTP client could not be created.
     #[error("cannot set up TLS")]
     Tls(#[source] Box<dyn std::error::Error + Send + Sync>),

@@ -103,7 +103,6 @@ pub enum ReleaseError {
     /// The version is known not to exist, or is not supported.
     #[error(transparent)]
     Unavailable(#[from] Unavailable),
-    /// The server does not have this version.
     #[error("Nomad `{version}` does not exist at {base} (404); known versions near it: {nearest}")]
     NoSuchVersion {
         /// The requested version.
@@ -113,7 +112,6 @@ pub enum ReleaseError {
         /// The nearest known versions.
         nearest: String,
     },
-    /// The version exists, but not for this architecture.
     #[error("Nomad `{version}` does not exist for `{arch}` at {base}, only for {others}")]
     NotBuilt {
         /// The requested version.
@@ -125,7 +123,6 @@ pub enum ReleaseError {
         /// The architectures that exist.
         others: String,
     },
-    /// The checksums have no signature.
     #[error("the checksums of version `{version}` at {base} have no signature")]
     NoSignature {
         /// The requested version.
@@ -138,20 +135,16 @@ pub enum ReleaseError {
     Untrusted {
         /// Where the key comes from.
         origin: String,
-        /// The cause.
         #[source]
         source: Box<SignatureError>,
     },
     /// The user's key file cannot be read.
     #[error("cannot read the release key `{}`", .path.display())]
     KeyFile {
-        /// The file.
         path: PathBuf,
-        /// The cause.
         #[source]
         source: io::Error,
     },
-    /// There is no key in a file or in the cache, and it cannot be downloaded.
     #[error("HashiCorp's release key is needed to check the download{}", .cached.as_ref().map(|why| format!("; the cached copy cannot be used ({why})")).unwrap_or_default())]
     NoKey {
         /// Why the cached copy cannot be used.
@@ -178,7 +171,6 @@ pub enum ReleaseError {
     /// A file cannot be downloaded.
     #[error(transparent)]
     Download(#[from] DownloadError),
-    /// There is no folder for the cache.
     #[error("there is no cache directory: neither `XDG_CACHE_HOME` nor a home directory is set")]
     NoCache,
     /// The cache cannot be used.
@@ -187,11 +179,9 @@ pub enum ReleaseError {
         action: &'static str,
         /// The file or folder.
         path: PathBuf,
-        /// The cause.
         #[source]
         source: io::Error,
     },
-    /// Another process did not finish downloading the same release.
     #[error("another process has been fetching the same release for {}s (lock `{}`)", .waited.as_secs(), .path.display())]
     Locked {
         /// The lock file.

@@ -23,7 +23,6 @@ use pgp::types::{KeyDetails, Tag, Timestamp};
 /// Why a signature or its key is refused.
 #[derive(Debug, thiserror::Error)]
 pub enum SignatureError {
-    /// The text is not a key.
     #[error("this is not an OpenPGP public key")]
     NotAKey(#[source] Option<pgp::errors::Error>),
     /// The file contains other keys.
@@ -34,7 +33,6 @@ pub enum SignatureError {
         /// The fingerprint that is trusted.
         pinned: String,
     },
-    /// The key was revoked by its owner.
     #[error("the key `{pinned}` was revoked by its owner")]
     Revoked {
         /// The key's fingerprint.
@@ -50,16 +48,13 @@ pub enum SignatureError {
         /// The day, e.g. `2026-04-18`.
         on: String,
     },
-    /// This copy has no valid signature by the key itself.
     #[error("this copy of the key `{pinned}` has no valid self-signature")]
     NoSelfSignature {
         /// The key's fingerprint.
         pinned: String,
     },
-    /// The bytes are not a signature.
     #[error("this is not a detached OpenPGP signature")]
     NotASignature(#[source] Option<pgp::errors::Error>),
-    /// The signature uses a hash that is not secure.
     #[error("the signature uses {hash}, which is not secure")]
     WeakHash {
         /// The hash's name.
@@ -84,7 +79,6 @@ pub enum SignatureError {
         pinned: String,
         reason: &'static str,
     },
-    /// The file was changed after it was signed.
     #[error("the signature by `{signer}` does not match the file")]
     Mismatch {
         /// Fingerprint of the key or subkey.

@@ -33,16 +33,13 @@ pub(super) struct Record {
 /// Why the program cannot be unpacked.
 #[derive(Debug, thiserror::Error)]
 pub enum UnpackError {
-    /// It is not a zip file, or it is damaged.
     #[error("`{}` is not a valid zip file", .path.display())]
     Zip {
-        /// The file.
         path: PathBuf,
         /// The error of the library.
         #[source]
         source: zip::result::ZipError,
     },
-    /// The program is too large.
     #[error("the program in `{}` is larger than the limit of {LARGEST} bytes", .path.display())]
     TooLarge {
         /// The zip file.
@@ -51,9 +48,7 @@ pub enum UnpackError {
     /// A file could not be read or written.
     #[error("cannot unpack to `{}`", .path.display())]
     Disk {
-        /// The file.
         path: PathBuf,
-        /// The cause.
         #[source]
         source: io::Error,
     },

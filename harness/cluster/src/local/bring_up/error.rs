@@ -38,14 +38,12 @@ pub enum UpError {
     /// Extra settings that the agents' version does not read.
     #[error("{}", lines(.0))]
     Settings(Vec<ConfigError>),
-    /// There is already a cluster with this name.
     #[error("cluster `{name}` already exists ({state})")]
     NameTaken {
         name: String,
         /// The state of that cluster, or the Docker engine's message.
         state: String,
     },
-    /// There is already a cluster with this name, and parts of it are missing.
     #[error("cluster `{name}` already exists, but it is broken: {missing}")]
     Broken {
         name: String,
@@ -61,7 +59,6 @@ pub enum UpError {
     /// Programs of the agents' architecture do not work here.
     #[error("{source}")]
     Emulation {
-        /// The problem.
         source: ProbeError,
         /// The command that fixes it on this machine.
         hint: Option<String>,
@@ -102,7 +99,6 @@ pub enum UpError {
     /// An environment variable that the library reads is invalid.
     #[error("`{name}` is invalid: {why}")]
     Variable { name: &'static str, why: String },
-    /// A test cannot get its turn on a cluster that tests share.
     #[error("cannot share a cluster with other tests")]
     Sharing(#[source] std::io::Error),
     /// A client of the HTTP API could not be created.
@@ -113,18 +109,15 @@ pub enum UpError {
         "`--data-size` needs the program `rehearse-agent`, which the agents' image does not contain"
     )]
     NoKeeper,
-    /// The ports that an agent's security groups block could not be blocked here.
     #[error("cannot block the ports that the security groups of {agent} block: {source}")]
     Ports {
         /// The agent, with its architecture if it is emulated.
         agent: String,
-        /// The cause.
         source: ToolError,
     },
     /// The container that answers in place of AWS does not start.
     #[error("cannot start the replacement for EC2 and the metadata service: {0}")]
     Responder(#[source] ToolError),
-    /// The container that removes the cluster after a kill does not work.
     #[error("cannot start the container that removes the cluster if this process is killed")]
     Deputy(#[source] Box<dyn std::error::Error + Send + Sync>),
     /// An agent ended before the cluster was ready.

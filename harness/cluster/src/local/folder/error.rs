@@ -6,10 +6,8 @@ use std::path::{Path, PathBuf};
 /// Why a cluster's folder cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum ClusterFolderError {
-    /// There is no cluster with this name.
     #[error("there is no cluster `{name}`")]
     Absent { name: String },
-    /// Another process creates, removes or tests the cluster.
     #[error("cluster `{name}` is in use by another process{}", pid_text(*.pid))]
     Busy {
         name: String,
@@ -18,19 +16,13 @@ pub enum ClusterFolderError {
     },
     /// The file is damaged, or was written by another version of `rehearse`.
     #[error("cannot read `{}`: {reason}", .path.display())]
-    Unreadable {
-        /// The file.
-        path: PathBuf,
-        /// The problem.
-        reason: String,
-    },
+    Unreadable { path: PathBuf, reason: String },
     /// The system refused an operation.
     #[error("cannot {action} `{}`", .path.display())]
     Disk {
         action: &'static str,
         /// The file or folder.
         path: PathBuf,
-        /// The cause.
         #[source]
         source: io::Error,
     },

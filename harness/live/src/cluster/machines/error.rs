@@ -16,7 +16,6 @@ pub enum MachineError {
     /// The cluster has no agent with this name.
     #[error("there is no agent `{agent}` (there are {known})")]
     NoAgent {
-        /// The name.
         agent: AgentName,
         /// The names of all agents.
         known: String,
@@ -33,7 +32,6 @@ pub enum MachineError {
     /// The script on the machine failed.
     #[error("the script on `{instance_id}` ended with status `{status}`, exit code {code}: {said}")]
     Script {
-        /// The machine.
         instance_id: String,
         /// The status in Systems Manager.
         status: String,

@@ -20,7 +20,6 @@ pub(crate) use frames::{framed_body, plain_body};
 /// Why a file cannot be read. The messages are the same as in Nomad.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum FileError {
-    /// It is outside of the allocation's directory.
     #[error("Path escapes the alloc directory")]
     Escapes,
     /// It is in a task's `secrets` directory.
@@ -36,10 +35,8 @@ pub(crate) enum FileError {
         /// The error, in Go's words if known.
         problem: String,
     },
-    /// It is a directory, but a file was expected.
     #[error("file {0:?} is a directory")]
     IsDirectory(String),
-    /// The task has no logs.
     #[error("log entry for task {task:?} and log type {kind:?} not found")]
     NoLogs {
         /// The task's name.

@@ -42,22 +42,15 @@ type Entry = openraft::Entry<TypeConfig>;
 /// Why the store cannot be opened.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum StoreError {
-    /// The folder cannot be created.
     #[error("cannot create `{path}`")]
     Folder {
-        /// The folder.
         path: PathBuf,
-        /// The cause.
         #[source]
         source: std::io::Error,
     },
     /// The file is not a store, is damaged, or another agent uses it.
     #[error("cannot open the raft store `{path}`: {problem}")]
-    Open {
-        /// The file.
-        path: PathBuf,
-        problem: String,
-    },
+    Open { path: PathBuf, problem: String },
 }
 
 /// The file without waiting for the disk. The kernel keeps the writes of an agent or container that was
