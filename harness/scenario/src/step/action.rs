@@ -12,7 +12,7 @@ use crate::fault::Fault;
 use crate::pick::AgentSelector;
 
 /// A kind of step. `Display` is its description in logs and reports.
-pub(super) trait Action: fmt::Display {
+pub(super) trait Action: Clone + fmt::Display {
     /// Whether it disturbs the cluster, so that it can be the reason why a scenario fails. `soak --shrink` tries to leave
     /// out such steps.
     const DISTURBS: bool = false;
@@ -29,10 +29,10 @@ pub(super) trait Action: fmt::Display {
         Vec::new()
     }
 
-    /// Returns the IDs of the jobs that it refers to. A scenario ignores the user's jobs if one of its steps still
+    /// Returns the IDs of all jobs that it refers to. A scenario ignores the user's jobs if one of its steps still
     /// refers to the sample job after they have replaced it.
     fn jobs(&self) -> Vec<String> {
-        Vec::new()
+        Vec::from_iter(self.clone().job_mut().cloned())
     }
 
     /// Returns the job that a script names. The step runs in that job's namespace, with the bare ID.

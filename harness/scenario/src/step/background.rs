@@ -103,10 +103,6 @@ impl Action for StartLoad {
         Ok(add(context, Some(&load.job), running).await)
     }
 
-    fn jobs(&self) -> Vec<String> {
-        vec![self.load.job.clone()]
-    }
-
     fn job_mut(&mut self) -> Option<&mut String> {
         Some(&mut self.load.job)
     }
@@ -143,10 +139,6 @@ impl Action for WatchRollout {
                 ))
             });
         Ok(add(context, Some(job), running).await)
-    }
-
-    fn jobs(&self) -> Vec<String> {
-        vec![self.job.clone()]
     }
 
     fn job_mut(&mut self) -> Option<&mut String> {

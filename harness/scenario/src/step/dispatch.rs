@@ -144,10 +144,6 @@ impl Action for Dispatch {
         }
     }
 
-    fn jobs(&self) -> Vec<String> {
-        vec![self.job.clone()]
-    }
-
     fn job_mut(&mut self) -> Option<&mut String> {
         Some(&mut self.job)
     }

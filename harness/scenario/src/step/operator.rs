@@ -108,10 +108,6 @@ impl Action for PauseDeployment {
         Ok(format!("deployment of version {}", deployment.job_version))
     }
 
-    fn jobs(&self) -> Vec<String> {
-        vec![self.job.clone()]
-    }
-
     fn job_mut(&mut self) -> Option<&mut String> {
         Some(&mut self.job)
     }
@@ -182,10 +178,6 @@ impl Action for Launch {
         let path = format!("job/{}/periodic/force", segment(&self.job));
         put(context, &what, Resend::IfNotApplied, &path, &json!({})).await?;
         Ok("started".to_owned())
-    }
-
-    fn jobs(&self) -> Vec<String> {
-        vec![self.job.clone()]
     }
 
     fn job_mut(&mut self) -> Option<&mut String> {

@@ -57,10 +57,6 @@ impl Action for Promote {
         promote(context, &self.job).await
     }
 
-    fn jobs(&self) -> Vec<String> {
-        vec![self.job.clone()]
-    }
-
     fn job_mut(&mut self) -> Option<&mut String> {
         Some(&mut self.job)
     }
@@ -128,10 +124,6 @@ impl Action for PromoteWhenHealthy {
         } else {
             Ok("this change needs no canaries".to_owned())
         }
-    }
-
-    fn jobs(&self) -> Vec<String> {
-        vec![self.job.clone()]
     }
 
     fn job_mut(&mut self) -> Option<&mut String> {

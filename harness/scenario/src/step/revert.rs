@@ -63,10 +63,6 @@ impl Action for Revert {
         Ok(format!("registered at index {}", reply.job_modify_index))
     }
 
-    fn jobs(&self) -> Vec<String> {
-        vec![self.job.clone()]
-    }
-
     fn job_mut(&mut self) -> Option<&mut String> {
         Some(&mut self.job)
     }

@@ -104,10 +104,6 @@ impl Action for Signal {
         ))
     }
 
-    fn jobs(&self) -> Vec<String> {
-        vec![self.job.clone()]
-    }
-
     fn job_mut(&mut self) -> Option<&mut String> {
         Some(&mut self.job)
     }
