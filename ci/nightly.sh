@@ -145,8 +145,8 @@ run_scenarios() {
 
   # Runs scenarios, two at a time. $1: the folder of the report; others: arguments of `rehearse run`.
   run_and_judge() {
-    # Exit code 30 means that a scenario has failed. `all_passed_except` decides about that.
-    rehearse_on "$program" run "${@:2}" --jobs 2 --report "$reports/$1" || [ $? = 30 ] || code=1
+    # With exit code 30 or 31, a scenario has not passed or was skipped. `all_passed_except` decides about that.
+    rehearse_on "$program" run "${@:2}" --jobs 2 --report "$reports/$1" || [[ $? = 3[01] ]] || code=1
     all_passed_except "$reports/$1" "${skipped[@]}" "${may_fail[@]}" || code=1
   }
   run_and_judge docker --target docker
