@@ -70,7 +70,7 @@ enum Supply {
     Test(String),
     /// No run can test it, so the user confirms it with this value of `--fact`.
     Confirm(String),
-    /// No one option does.
+    /// There is no option to suggest.
     Nothing,
 }
 

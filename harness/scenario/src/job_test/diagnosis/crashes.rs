@@ -132,9 +132,9 @@ fn weigh_crash(instance: &Instance<'_>, task: &str, end: &ReportedTaskEvent) -> 
         let is_newest = !group.job.has_next() || group.is_updated(alloc);
         is_newest && is_before_faults
     } else if let Some(healthy_ms) = alloc.healthy_ms {
-        // A crash before it became healthy was part of its start. After that, it needs a cause outside the task.
-        let is_excused = !has_job_failed && misses_single(instance, task, end.at_ms);
-        healthy_ms < end.at_ms && is_before_faults && !is_excused
+        // A crash before it became healthy was part of its start. A later one fails, unless something else explains it.
+        let is_excused = || !has_job_failed && misses_single(instance, task, end.at_ms);
+        healthy_ms < end.at_ms && is_before_faults && !is_excused()
     } else {
         has_job_failed || was_signalled(alloc, task, end)
     };
