@@ -42,7 +42,6 @@ const ONLY_IN_BLOCK: &[(&str, &[&str])] = &[
     (CLUSTER, &["run"]),
     (CLUSTER, &["soak"]),
     (CLUSTER, &["conformance"]),
-    ("fail_on", &["job"]),
     ("fail_on", &["lint"]),
     ("job", &["lint"]),
     ("timeout", &["job", "run"]),
@@ -129,6 +128,10 @@ pub fn advice(
 
     if DELETED.contains(&name) {
         return Some("remove it, because that is the default now".to_owned());
+    }
+
+    if name == "fail_on" && path.first().is_some_and(|block| block == "job") {
+        return Some("remove it: every finding counts, until you list it in `accept`".to_owned());
     }
 
     let users = options.iter().filter(|(_, option, _)| option == name);

@@ -59,9 +59,9 @@ pub enum RunFindingKind {
     Unproven,
     /// A job that has not passed was down, and has not only lost requests or data.
     Down,
-    /// A job has not passed before the change of `--since` either.
+    /// Only in stored reports: a job had not passed before the change of `--since` either.
     NoWorse,
-    /// A job has passed before that change, and does not now.
+    /// A job got further before the change of `--since`.
     Worse,
     /// For how long a job did not answer, if its file allows that.
     Pause,

@@ -24,11 +24,12 @@ pub enum ConcernKind {
     StandIn,
     Mock,
     Unfinished,
+    Unread,
     Skipped,
 }
 
 impl ConcernKind {
-    pub const ALL: [Self; 14] = [
+    pub const ALL: [Self; 15] = [
         Self::LostRequests,
         Self::Outage,
         Self::WrongResponse,
@@ -42,6 +43,7 @@ impl ConcernKind {
         Self::StandIn,
         Self::Mock,
         Self::Unfinished,
+        Self::Unread,
         Self::Skipped,
     ];
 
@@ -61,6 +63,7 @@ impl ConcernKind {
             Self::StandIn => "stand-in",
             Self::Mock => "mock",
             Self::Unfinished => "unfinished",
+            Self::Unread => "unread",
             Self::Skipped => "skipped",
         }
     }
@@ -91,7 +94,7 @@ impl ConcernKind {
 /// An entry of `--accept`, such as `web:lost-requests`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Acceptance {
-    /// The ID of a job, or the name of a scenario.
+    /// The ID of a job, or the name of a scenario or of a changed input.
     pub name: String,
     pub kind: ConcernKind,
 }
@@ -109,6 +112,12 @@ impl Acceptance {
     pub(crate) fn attach_to(&self, finding: &mut RunFinding) {
         let entry = RunFindingSubject::Entry(self.to_string());
         finding.subjects.push(entry);
+    }
+
+    /// Makes a finding one that no entry accepts.
+    pub(crate) fn detach_from(finding: &mut RunFinding) {
+        let is_entry = |subject: &RunFindingSubject| matches!(subject, RunFindingSubject::Entry(_));
+        finding.subjects.retain(|subject| !is_entry(subject));
     }
 
     /// Like [`Self::attach_to`].
@@ -148,6 +157,8 @@ impl FromStr for Acceptance {
 #[derive(Clone, Debug, Default)]
 pub struct Criteria {
     pub accepted: Vec<Acceptance>,
+    /// Those of them that the change of `--since` has added to `rehearse.hcl`.
+    pub added: Vec<Acceptance>,
     /// `--strict`.
     pub is_strict: bool,
     /// `--require-requests`.
@@ -157,6 +168,18 @@ pub struct Criteria {
 impl Criteria {
     pub(crate) fn accepts(&self, entry: &Acceptance) -> bool {
         self.accepted.contains(entry)
+    }
+
+    /// Returns whether an entry is older than the change of `--since`, so that nobody has accepted this change with it.
+    pub(crate) fn accepted_before_change(&self, entry: &Acceptance) -> bool {
+        self.accepts(entry) && !self.added.contains(entry)
+    }
+
+    /// Returns whether an entry accepts that a valid job does not come up.
+    pub fn may_accept_stop_of(&self, job: &str) -> bool {
+        self.accepted.iter().any(|entry| {
+            entry.name == job && entry.kind.can_stop_job() && entry.kind != ConcernKind::Invalid
+        })
     }
 
     /// Turns a finding into an accepted one if an entry names it, and returns whether one does.

@@ -6,7 +6,7 @@ use rehearse_nomad::companion::Product;
 use rehearse_nomad::escape;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_scenario::job::adapt::{
-    self, Assumption, ChangeKind, ClusterFeatures, FittedJob, JobChange, JobDiff, ParsedJob,
+    self, Assumption, ChangeKind, ClusterFeatures, FittedJob, JobChange, ParsedJob,
 };
 use rehearse_scenario::job::{JobSettingLocations, ScenarioJob, ScenarioJobs};
 use rehearse_scenario::runner::{self, RunRequest};
@@ -113,16 +113,11 @@ impl FittedUserJob {
     }
 
     /// Adds a warning for each assumption that its old version did not need. That one shows what production has.
-    pub(crate) fn warn_of_new_assumptions(
-        &mut self,
-        old: Option<&Self>,
-        diff: &JobDiff,
-        given: &JobInputs,
-    ) {
+    pub(crate) fn warn_of_new_assumptions(&mut self, old: Option<&Self>, given: &JobInputs) {
         let old = old.map(|old| &old.fitted);
-        for (setting_path, fact) in self.fitted.new_assumptions(old, diff) {
+        for (setting_path, fact) in self.fitted.new_assumptions(old) {
             if !fact.is_confirmed_by(&given.production.facts) {
-                let mut warning = fact.finding(diff.place_near(&setting_path));
+                let mut warning = fact.finding(self.lines.outline.place(&setting_path));
                 warning.kind = RunFindingKind::Warning;
                 self.remarks.push(warning.after("the change assumes that "));
             }

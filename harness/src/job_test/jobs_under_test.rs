@@ -11,6 +11,7 @@ use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::spec::{Pull, Role};
 use rehearse_nomad::spelling::suggest;
 use rehearse_nomad::target::Target;
+use rehearse_scenario::accept::Criteria;
 use rehearse_scenario::job::adapt::{FittedJob, JobProfile, Substitute};
 use rehearse_scenario::job::{JobSettingLocations, JobTestMode, ScenarioJob, ScenarioJobs};
 use rehearse_scenario::job_test::takes_jobs;
@@ -19,6 +20,7 @@ use rehearse_scenario::runner::RunRequest;
 use rehearse_scenario::scenario::{JOB_START, Scenario};
 use serde_json::{Value, json};
 
+use super::old_versions::OldVersions;
 use super::render::RenderedTree;
 use super::since::Since;
 use crate::deploy::files::UserJobFiles;
@@ -49,9 +51,7 @@ pub struct JobsUnderTest {
     pub mode: JobTestMode,
     /// Why a cluster has rejected some of the files.
     pub(crate) rejections: Mutex<Vec<RunFinding>>,
-    /// Whether these are the jobs from before the change of `--since`.
-    pub(crate) is_baseline: bool,
-    /// Whether a run will change their templates.
+    /// Whether `job-template` is among the scenarios.
     pub changes_templates: bool,
     pub(crate) since: Option<Since>,
     pub(crate) rendered: Option<RenderedTree>,
@@ -60,6 +60,15 @@ pub struct JobsUnderTest {
     pub(crate) skipped_ids: Vec<String>,
     /// The absolute paths of the supporting jobs.
     pub(crate) supporting_files: Vec<PathBuf>,
+}
+
+/// The jobs as they run on one cluster.
+pub(crate) struct FittedJobs {
+    pub(crate) scenario_jobs: ScenarioJobs,
+    /// What was changed for that.
+    pub(crate) findings: Vec<RunFinding>,
+    /// The IDs of the jobs that the change of `--since` has made invalid.
+    pub(crate) newly_invalid: Vec<String>,
 }
 
 /// A scenario with the user's jobs.
@@ -254,11 +263,18 @@ impl JobsUnderTest {
 
     /// Adapts a new cluster to the jobs. For `app`, a twin starts only the groups of clients that they can use.
     pub(crate) fn adapt_cluster(&self, request: &mut ClusterRequest) {
+        // The runs for a change inject no faults into agents.
+        let is_change = self.mode == JobTestMode::JobTest && self.has_since();
+        if is_change
+            && request.twin.is_none()
+            && request.fixed_count(Role::Client).is_none()
+            && self.fit_on_one_client()
+        {
+            request.spec.clients = 1;
+        }
         if let Some(twin) = &mut request.twin
             && self.mode.is_app()
         {
-            // The runs for a change inject no faults into agents.
-            let is_change = self.since.is_some() || self.is_baseline;
             let least = if is_change { 1 } else { CLIENTS_FOR_FAULTS };
             let versions = self.files.jobs.iter().chain(self.other_versions());
             for job in versions.filter_map(|job| job.file.to_json()) {
@@ -272,6 +288,15 @@ impl JobsUnderTest {
             request.fit_to_twin();
         }
         self.files.adapt_cluster(request);
+    }
+
+    fn fit_on_one_client(&self) -> bool {
+        let old = Vec::from_iter(self.other_versions().iter().map(UserJob::profile));
+        let fit = |jobs: &[JobProfile]| {
+            jobs.iter().all(|job| !job.needs_several_clients)
+                && jobs.iter().filter(|job| job.has_static_port).count() <= 1
+        };
+        self.files.given.production.volume_clients.is_empty() && fit(&self.profiles()) && fit(&old)
     }
 
     /// Returns why the default release is too old for a job that runs or is checked.
@@ -321,6 +346,20 @@ impl JobsUnderTest {
             || given.any(|job| job.file.service_id().as_deref() == Some(id))
     }
 
+    /// Returns whether a job gets the test for a change: by `--since`, or by `--new-version`.
+    pub(crate) fn is_changed(&self, id: &str) -> bool {
+        self.change_of(id).is_some() || self.has_next(id)
+    }
+
+    /// Returns whether a run changes the templates of a job. With `--since`, only new or changed ones are tested.
+    pub(crate) fn tests_templates(&self, id: &str) -> bool {
+        self.changes_templates
+            && (!self.has_since()
+                || self
+                    .change_of(id)
+                    .is_some_and(|job| job.has_other_templates))
+    }
+
     /// Returns the old versions of `--since`, or the next ones of `--new-version`.
     fn other_versions(&self) -> &[UserJob] {
         self.since
@@ -328,20 +367,24 @@ impl JobsUnderTest {
             .map_or(&self.next_versions, |since| &since.old)
     }
 
-    /// Adapts the jobs and their other versions to a cluster. Also returns the findings about their changes.
+    /// Adapts the jobs and their other versions to a cluster.
     pub(crate) async fn application(
         &self,
         cluster: &LocalCluster,
+        criteria: &Criteria,
         progress: &(dyn Fn(&str) + Sync),
-    ) -> Result<(ScenarioJobs, Vec<RunFinding>), Failure> {
+    ) -> Result<FittedJobs, Failure> {
         let site = JobCluster::for_scenario(cluster, TIMEOUT, progress).await?;
         let (profiles, version) = (self.profiles(), &cluster.record().version);
         let mut results = self.files.fitted(&site, self.other_versions()).await?;
         let others = results.split_off(self.files.jobs.len());
         let (mut tests, mut findings) = (self.tests.clone(), Vec::new());
         let mut first = self.despite_refusals(results, &profiles, version, &mut tests.mistakes)?;
+        let mut old_versions = OldVersions::default();
         let mut next = match &self.since {
-            Some(since) => start_with_old(since, &mut first, others, &self.files.given),
+            Some(since) => {
+                old_versions.put_first(since, &mut first, others, &self.files.given, criteria)
+            }
             None => others.into_iter().collect::<Result<_, _>>()?,
         };
         for new in next.iter_mut().filter(|_| self.since.is_none()) {
@@ -364,12 +407,10 @@ impl JobsUnderTest {
         }
         tests.mistakes.extend(untestable(&profiles, cluster));
         let mut changes = std::collections::BTreeMap::new();
-        if self.changes_templates && *version >= TEMPLATE_CHANGES_SINCE {
-            for job in first.iter_mut().chain(&mut next) {
-                changes.insert(
-                    job.fitted.id().to_owned(),
-                    job.fitted.prepare_template_changes(),
-                );
+        for job in first.iter_mut().chain(&mut next) {
+            let id = job.fitted.id().to_owned();
+            if self.tests_templates(&id) && *version >= TEMPLATE_CHANGES_SINCE {
+                changes.insert(id, job.fitted.prepare_template_changes());
             }
         }
         add_needed_stand_ins(&mut first, &profiles);
@@ -377,7 +418,6 @@ impl JobsUnderTest {
             job.lines
                 .substitutes
                 .retain(|substitute| !self.has_removed(substitute));
-            job.lines.replaced.clone_from(&job.fitted.changes.replaced);
         }
         let mut versions = Versions::default();
         versions
@@ -386,11 +426,10 @@ impl JobsUnderTest {
         let server = site.servers.wait_for_server().await?.into_value();
         versions.add_running(&server.api, &self.ids).await?;
         for (index, job) in next.into_iter().enumerate() {
-            versions.add_next(
-                self.next_versions.get(index).map_or("", UserJob::name),
-                job.fitted.job,
-                job.lines,
-            )?;
+            match self.next_versions.get(index) {
+                Some(file) => versions.add_next(file.name(), job.fitted.job, job.lines)?,
+                None => versions.next.push((job.fitted.job, job.lines)),
+            }
         }
         let mut scenario_jobs = versions.into_application(&tests, cluster)?;
         for (job, profile) in scenario_jobs.jobs.iter_mut().zip(&profiles) {
@@ -401,8 +440,12 @@ impl JobsUnderTest {
             }
             job.template_changes = changes.remove(&job.id).unwrap_or_default();
         }
-        self.mark_old_versions(&mut scenario_jobs);
-        Ok((scenario_jobs, findings))
+        old_versions.mark(&mut scenario_jobs, criteria);
+        Ok(FittedJobs {
+            scenario_jobs,
+            findings,
+            newly_invalid: old_versions.newly_invalid,
+        })
     }
 
     /// In `app`, a file that is refused becomes an empty job with a mistake.
@@ -472,34 +515,6 @@ fn add_needed_stand_ins(jobs: &mut [FittedUserJob], all: &[JobProfile]) {
             job.lines.substitutes.push(Substitute::missing_job(id));
         }
     }
-}
-
-/// Compares the changed jobs with their old versions. Puts those that can run in place of today's, and returns these.
-fn start_with_old(
-    since: &Since,
-    jobs: &mut [FittedUserJob],
-    old: Vec<Result<FittedUserJob, Failure>>,
-    given: &JobInputs,
-) -> Vec<FittedUserJob> {
-    let mut old_jobs = Vec::from_iter(old.into_iter().map(Result::ok));
-    let mut next = Vec::new();
-    for changed in &since.changed {
-        let Some(new) = jobs.iter_mut().find(|job| job.fitted.id() == changed.id) else {
-            continue;
-        };
-        let old = changed.old.and_then(|index| old_jobs[index].take());
-        new.warn_of_new_assumptions(old.as_ref(), &changed.diff, given);
-        if let Some(mut old) = old
-            && changed.rolls_out
-            && old.mistakes().is_empty()
-            && new.mistakes().is_empty()
-            && !new.fitted.written.is_null()
-        {
-            old.fitted.job["ID"] = json!(changed.id);
-            next.push(std::mem::replace(new, old));
-        }
-    }
-    next
 }
 
 /// Returns whether this is a pattern, standard input or a path, and so cannot be the ID of a job.

@@ -90,7 +90,7 @@ pub(crate) struct RunningJobs {
 }
 
 impl RunningJobs {
-    pub(crate) fn new((scenario_jobs, findings): (ScenarioJobs, Vec<RunFinding>)) -> Self {
+    pub(crate) fn new(scenario_jobs: ScenarioJobs, findings: Vec<RunFinding>) -> Self {
         Self {
             scenario_jobs,
             findings,

@@ -1,22 +1,23 @@
-//! `rehearse job test`, `run app` and `run --job`: chooses the jobs, plans their runs, and compares them with their
-//! versions before a change. The module `job_test` of `rehearse_scenario` judges each run.
+//! `rehearse job test`, `run app` and `run --job`: chooses the jobs, and plans their runs.
+//! The module `job_test` of `rehearse_scenario` judges each run.
 //!
 //! - `render/` reads the jobs that `--render` makes of a copy of the files (`tree_copy.rs`).
 //! - `since.rs` selects the jobs that a change has touched, and `unfollowed.rs` sorts the other changed files, with
 //!   the help of `inputs.rs` and `code.rs`. `tracked_artifacts.rs` finds the artifacts that come from the tree.
 //! - `outcomes.rs` creates each job's result before any cluster exists.
-//! - `plan.rs` plans the runs, and `run_queue.rs` decides which comes next.
+//! - `plan.rs` plans the runs, `batches.rs` divides the jobs, and `run_queue.rs` decides which comes next.
 //! - `kept_jobs.rs` keeps the jobs between runs, and `stragglers.rs` moves some to a second cluster.
-//! - `before.rs` runs the old versions.
+//! - `old_versions.rs` decides which changed jobs start as they were.
 //! - `supporting_jobs.rs` starts what the jobs need, such as a database.
 
-pub(crate) mod before;
+pub(crate) mod batches;
 mod code;
 mod inputs;
 mod jobs_under_test;
 pub(crate) mod kept_jobs;
 mod old_jobs;
 mod old_tree;
+mod old_versions;
 pub(crate) mod outcomes;
 pub(crate) mod plan;
 mod render;
@@ -30,7 +31,6 @@ mod unfollowed;
 #[cfg(feature = "live")]
 mod written;
 
-pub use self::before::compare_with_before;
 pub use self::jobs_under_test::{JobsUnderTest, PreparedRun, add_job_secrets};
 pub use self::old_jobs::{ChangedOption, OptionsBeforeChange};
 pub use self::old_tree::OldTree;

@@ -33,8 +33,6 @@ pub struct ChangedOption {
     pub key: String,
     pub before: Vec<String>,
     pub now: Vec<String>,
-    /// Its line, or the file if that no longer sets it.
-    pub place: String,
 }
 
 pub(crate) struct OldJob {

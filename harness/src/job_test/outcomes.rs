@@ -1,10 +1,10 @@
 //! Creates the outcome of each job for `job test`, and decides those that need no run.
 
-use std::sync::Arc;
-
 use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::secrets::RunSecrets;
-use rehearse_scenario::job_test::report::{ChangeCriteria, ChangeSinceCommit, JobOutcomes};
+use rehearse_scenario::accept::Criteria;
+use rehearse_scenario::job::JobTestMode;
+use rehearse_scenario::job_test::report::JobOutcomes;
 use rehearse_scenario::mutex::lock;
 use semver::Version;
 
@@ -13,34 +13,33 @@ use crate::deploy::UserJob;
 use crate::failure::Failure;
 
 impl JobsUnderTest {
-    /// Returns an open outcome for each job that runs.
-    pub fn outcomes(&self, secrets: &RunSecrets) -> JobOutcomes {
+    /// Returns an open outcome for each job that runs, and those of the changed inputs that no job reads.
+    pub fn outcomes(&self, criteria: Criteria) -> JobOutcomes {
         let mut outcomes = JobOutcomes::default();
         outcomes.mode = self.mode;
-        outcomes.of_changes = ChangeCriteria {
-            fails_on_untested: false,
-            facts: self.files.given.production.facts.clone(),
-            secrets: secrets.clone(),
-        };
-        for (job, profile) in self.files.jobs.iter().zip(self.profiles()) {
-            let change = match self.change_of(&profile.id) {
-                Some(changed) => ChangeSinceCommit::Diff(Arc::clone(&changed.diff)),
-                None => ChangeSinceCommit::None,
-            };
-            outcomes.add_job(&profile.id, job.name(), change);
+        outcomes.criteria = self.criteria(criteria);
+        outcomes.is_about_change = self.has_since();
+        // The runs of `run app` name their jobs themselves.
+        if self.mode == JobTestMode::JobTest {
+            for (job, profile) in self.files.jobs.iter().zip(self.profiles()) {
+                outcomes.add_job(&profile.id, job.name());
+            }
+        }
+        for (name, why) in self.since.iter().flat_map(|since| &since.unread.unfollowed) {
+            outcomes.add_unread(name, why.clone());
         }
         outcomes
     }
 
-    /// Adds the changes that get no run: those of skipped jobs, which are only checked, and of files that no job reads.
-    pub fn add_changes_without_run(
+    /// Adds the skipped jobs that have changed, which are only checked.
+    pub fn add_skipped_jobs(
         &self,
         version: &Version,
         reads_hcl1: bool,
+        secrets: &RunSecrets,
         outcomes: &mut JobOutcomes,
     ) {
         let Some(since) = &self.since else { return };
-        let secrets = &outcomes.of_changes.secrets.clone();
         for job in since
             .changed_skipped
             .iter()
@@ -49,10 +48,7 @@ impl JobsUnderTest {
             let id = job.profile().id;
             let failure = job.check(version, reads_hcl1).err();
             let reason = failure.map(|failure| rejection(job, &id, version, &failure, secrets));
-            outcomes.add_job(&id, job.name(), ChangeSinceCommit::Skipped(reason));
-        }
-        for (name, untested) in &since.unread.unfollowed {
-            outcomes.add_job(name, name, ChangeSinceCommit::Unfollowed(untested.clone()));
+            outcomes.add_skipped(&id, job.name(), reason);
         }
     }
 
@@ -61,24 +57,20 @@ impl JobsUnderTest {
         &self,
         version: &Version,
         reads_hcl1: bool,
+        secrets: &RunSecrets,
         outcomes: &mut JobOutcomes,
     ) -> Result<(), Failure> {
-        let secrets = &outcomes.of_changes.secrets.clone();
         let mut failures = Vec::new();
         for (job, profile) in self.files.jobs.iter().zip(self.profiles()) {
             let (id, Err(failure)) = (&profile.id, job.check(version, reads_hcl1)) else {
                 continue;
             };
-            let reason = rejection(job, id, version, &failure, secrets);
-            outcomes.reject(&reason);
-            failures.push(failure);
-            if self.has_since() && self.change_of(id).is_none() {
-                outcomes.record_old_check(id, Some(reason));
-            } else if let Some(old) = self.old_version_of(id) {
-                let failure = old.check(version, reads_hcl1).err();
-                let reason = failure.map(|failure| rejection(old, id, version, &failure, secrets));
-                outcomes.record_old_check(id, reason);
+            let old = self.old_version_of(id);
+            if old.is_some_and(|old| old.check(version, reads_hcl1).is_ok()) {
+                outcomes.record_valid_old_version(id);
             }
+            outcomes.reject(&rejection(job, id, version, &failure, secrets));
+            failures.push(failure);
         }
         let is_any_left = failures.len() < self.files.jobs.len();
         match failures.into_iter().next() {

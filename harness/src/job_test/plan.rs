@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use rehearse_nomad::target::Target;
 use rehearse_scenario::job::adapt::JobProfile;
-use rehearse_scenario::job::{JobTestMode, ScenarioJobs};
+use rehearse_scenario::job::{JobTestMode, ScenarioJobs, StoppedGroups};
 use rehearse_scenario::scenario::{
-    APP_SCENARIOS, JOB_RESTART, JOB_ROLLOUT, JOB_START, JOB_TEMPLATE, LEADER_FAILOVER,
+    APP_SCENARIOS, JOB_RESTART, JOB_ROLLOUT, JOB_START, JOB_STOP, JOB_TEMPLATE, LEADER_FAILOVER,
 };
 
 use super::JobsUnderTest;
@@ -20,6 +20,8 @@ pub enum RunPurpose {
     Alone,
     Start,
     Rollout(Vec<String>),
+    /// The stop of one allocation of the new version.
+    Stop(StoppedGroups, Vec<String>),
     Restart(Vec<String>),
     Templates(Vec<String>),
     /// A fault on a node of these jobs.
@@ -31,6 +33,7 @@ impl RunPurpose {
     pub(crate) fn aims(&self) -> &[String] {
         match self {
             Self::Rollout(jobs)
+            | Self::Stop(_, jobs)
             | Self::Restart(jobs)
             | Self::Templates(jobs)
             | Self::NodeFault(jobs) => jobs,
@@ -42,6 +45,7 @@ impl RunPurpose {
     pub(crate) fn retain(&mut self, keep: impl Fn(&String) -> bool) -> bool {
         match self {
             Self::Rollout(jobs)
+            | Self::Stop(_, jobs)
             | Self::Restart(jobs)
             | Self::Templates(jobs)
             | Self::NodeFault(jobs) => {
@@ -64,6 +68,9 @@ impl RunPurpose {
         }
         let clients = crate::deploy::nodes(target).len();
         (scenario_jobs.aim, scenario_jobs.aims) = (None, self.aims().to_vec());
+        if let Self::Stop(groups, _) = self {
+            scenario_jobs.stopped_groups = *groups;
+        }
         scenario_jobs.mode = if target.is_live() {
             JobTestMode::LiveApp
         } else {
@@ -91,6 +98,8 @@ pub fn plan_app(
     let parts = |part: fn(Vec<String>) -> RunPurpose, is_wanted: &dyn Fn(&JobProfile) -> bool| {
         Vec::from_iter(waves(&all, is_wanted, is_one_by_one).into_iter().map(part))
     };
+    let is_stopped =
+        |job: &JobProfile| job.is_service && !is_live && jobs_under_test.is_changed(&job.id);
     runs.sort_by_key(|run| (run.seed, position(run).unwrap_or(usize::MAX)));
     let mut planned = Vec::new();
     for run in runs {
@@ -100,13 +109,24 @@ pub fn plan_app(
             JOB_ROLLOUT => parts(RunPurpose::Rollout, &|job| {
                 jobs_under_test.is_aimed_at(job) || jobs_under_test.has_next(&job.id)
             }),
+            JOB_STOP => [
+                parts(
+                    |jobs| RunPurpose::Stop(StoppedGroups::Redundant, jobs),
+                    &|job| is_stopped(job) && job.has_several,
+                ),
+                parts(
+                    |jobs| RunPurpose::Stop(StoppedGroups::Single, jobs),
+                    &|job| is_stopped(job) && job.has_single,
+                ),
+            ]
+            .concat(),
             JOB_RESTART => parts(RunPurpose::Restart, &|job| {
-                jobs_under_test.is_aimed_at(job) && job.has_single && !is_live
+                jobs_under_test.is_aimed_at(job) && job.has_single && !is_live && !is_stopped(job)
             }),
             JOB_TEMPLATE => parts(RunPurpose::Templates, &|job| {
                 jobs_under_test.is_aimed_at(job)
                     && job.follows_changes
-                    && jobs_under_test.changes_templates
+                    && jobs_under_test.tests_templates(&job.id)
             }),
             // These would also disturb the jobs that have not changed.
             _ if aimed.is_empty() || jobs_under_test.since.is_some() => Vec::new(),

@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use rehearse_scenario::job::{JobTestMode, ScenarioJobs};
+use rehearse_scenario::job::{JobStages, JobTestMode, ScenarioJobs};
 use rehearse_scenario::job_test::report::JobOutcomes;
 use rehearse_scenario::report::Report;
 
 use super::{JobsUnderTest, RunPurpose};
-use crate::runs::{ScenarioRun, passed};
+use crate::runs::{Reporter, ScenarioRun, passed};
 
 /// The runs that have not begun, with their numbers.
 #[derive(Default)]
@@ -19,8 +19,10 @@ pub(crate) struct RunQueue {
     outcomes: BTreeMap<u64, JobOutcomes>,
     /// The jobs that run in their next version, by the same seed.
     rolled_out: BTreeMap<u64, BTreeSet<String>>,
-    /// The jobs that this cluster does not start, because they wait on another one.
+    /// The jobs that this cluster does not start, because they wait on another one, or are in another batch.
     elsewhere: BTreeSet<String>,
+    /// How far the old versions of `--since` have got.
+    old_stages: BTreeMap<String, JobStages>,
     /// The IDs of the jobs that each job needs.
     needs: BTreeMap<String, Vec<String>>,
     mode: JobTestMode,
@@ -50,6 +52,61 @@ impl RunQueue {
         }
     }
 
+    /// Returns a queue for each batch of jobs, and then one for the scenarios that are not of `app`.
+    pub(crate) fn in_batches(mut self, batches: &[Vec<String>], reporter: &Reporter) -> Vec<Self> {
+        if batches.len() < 2 {
+            return vec![self];
+        }
+
+        let (of_app, others): (VecDeque<_>, _) = self
+            .runs
+            .drain(..)
+            .partition(|(_, run)| run.part != RunPurpose::Alone);
+        self.runs = others;
+        reporter
+            .cancelled()
+            .extend(of_app.iter().map(|(number, _)| *number));
+        let mut queues = Vec::new();
+        for batch in batches {
+            let mut queue = self.without_runs();
+            queue.may_split = self.may_split;
+            queue.needs = self.needs.clone();
+            queue.needs.retain(|job, _| batch.contains(job));
+            queue.services.extend(
+                self.services
+                    .iter()
+                    .filter(|job| batch.contains(job))
+                    .cloned(),
+            );
+            queue.elsewhere.extend(
+                self.needs
+                    .keys()
+                    .filter(|job| !batch.contains(job))
+                    .cloned(),
+            );
+            for (_, run) in &of_app {
+                let mut run = run.clone();
+                run.batch.clone_from(batch);
+                let is_needed = run.part != RunPurpose::Failover || !queue.services.is_empty();
+                if is_needed && run.part.retain(|job| batch.contains(job)) {
+                    queue.runs.push_back((reporter.plan(&run), run));
+                }
+            }
+            queues.push(queue);
+        }
+        queues.push(self);
+        queues
+    }
+
+    fn without_runs(&self) -> Self {
+        Self {
+            elsewhere: self.elsewhere.clone(),
+            old_stages: self.old_stages.clone(),
+            mode: self.mode,
+            ..Self::default()
+        }
+    }
+
     /// Returns the first run that `fits` the current cluster, or else the first of all. The runs of `app` keep their
     /// order.
     pub(crate) fn next_run(
@@ -69,12 +126,37 @@ impl RunQueue {
         self.runs.push_front((number, run));
     }
 
+    /// Makes a run the next one again, with the new versions of these jobs in place of the old ones.
+    pub(crate) fn repeat_with_new_versions(
+        &mut self,
+        number: usize,
+        run: ScenarioRun,
+        report: &Report,
+    ) {
+        self.record_old_stages(report);
+        let jobs = report.old_versions_to_replace().into_iter();
+        self.rolled_out(&run).extend(jobs.map(str::to_owned));
+        self.put_back(number, run);
+    }
+
+    fn record_old_stages(&mut self, report: &Report) {
+        for (job, observed) in &report.observed {
+            if observed.old_version.is_some() && report.starts_jobs() {
+                self.old_stages.insert(job.clone(), observed.stages.clone());
+            } else if observed.old_version.is_some() {
+                // A rollout has shown how far the new version gets, or that the start of the old one meant nothing.
+                self.old_stages.remove(job);
+            }
+        }
+    }
+
     /// Takes note of a result. Returns the numbers of the runs that it has made unnecessary.
     pub(crate) fn add_result(&mut self, run: &ScenarioRun, report: &Report) -> Vec<usize> {
         let mut cancelled = Vec::new();
         if run.part == RunPurpose::Alone {
             return cancelled;
         }
+        self.record_old_stages(report);
         if let RunPurpose::Rollout(_) = run.part {
             let passed = report
                 .jobs()
@@ -92,23 +174,22 @@ impl RunQueue {
             self.close();
             return cancelled;
         }
-        let mut observed = report.observed.iter();
-        // `run app` takes stand-ins through all its runs.
-        let has_only_stand_ins = self.mode == JobTestMode::JobTest
-            && run.part == RunPurpose::Start
-            && observed.all(|(job, seen)| !seen.has_own_program || !report.has_passed(job));
-        let has_service =
-            !has_only_stand_ins && self.services.iter().any(|job| !outcomes.is_decided(job));
+        let is_done = |job: &String| {
+            // `run app` takes stand-ins through all its runs.
+            let is_stand_in = self.mode == JobTestMode::JobTest
+                && report
+                    .observed
+                    .get(job)
+                    .is_some_and(|seen| !seen.has_own_program && !seen.has_next);
+            outcomes.is_decided(job) || is_stand_in
+        };
+        let has_service = self.services.iter().any(|job| !is_done(job));
         self.runs.retain_mut(|(number, later)| {
-            let is_same = later.argument == run.argument;
-            let is_rollout = matches!(later.part, RunPurpose::Rollout(_));
+            // The fault on a node has hit all jobs that run there.
+            let is_same =
+                later.argument == run.argument && matches!(run.part, RunPurpose::NodeFault(_));
             let is_done = |job: &String| {
-                // Nomad may still reject the new version, or stop all allocations for it.
-                let starts_next =
-                    is_rollout && report.observed.get(job).is_some_and(|seen| seen.has_next);
-                outcomes.is_decided(job)
-                    || has_only_stand_ins && !starts_next
-                    || is_same && run.part.aims().contains(job) && report.has_passed(job)
+                is_done(job) || is_same && run.part.aims().contains(job) && report.has_passed(job)
             };
             let is_needed = later.seed != run.seed
                 || later.part.retain(|job| !is_done(job))
@@ -130,7 +211,7 @@ impl RunQueue {
         plan: impl Fn(&ScenarioRun) -> usize,
     ) -> Self {
         let outcomes = self.outcomes.entry(current.seed).or_default().clone();
-        let mut others = Self::default();
+        let mut others = self.without_runs();
         let rolled_out = self.rolled_out(current).iter().chain(current.part.aims());
         others.rolled_out(current).extend(rolled_out.cloned());
         let mut staying = BTreeSet::new();
@@ -162,8 +243,14 @@ impl RunQueue {
         self.rolled_out.entry(run.seed).or_default()
     }
 
-    /// Removes the jobs that a run must not start again.
-    pub(crate) fn leave_out_absent(&self, run: &ScenarioRun, scenario_jobs: &mut ScenarioJobs) {
+    fn is_rolled_out(&self, run: &ScenarioRun, job: &str) -> bool {
+        self.rolled_out
+            .get(&run.seed)
+            .is_some_and(|jobs| jobs.contains(job))
+    }
+
+    /// Removes the jobs that a run must not start again, and tells the others how far their old versions have got.
+    pub(crate) fn prepare_jobs(&self, run: &ScenarioRun, scenario_jobs: &mut ScenarioJobs) {
         let outcomes = self.outcomes.get(&run.seed);
         let is_absent = |job: &str| {
             self.elsewhere.contains(job) || outcomes.is_some_and(|all| all.has_failed_to_start(job))
@@ -172,6 +259,14 @@ impl RunQueue {
         scenario_jobs
             .mistakes
             .retain(|mistake| !mistake.jobs().any(is_absent));
+        if matches!(run.part, RunPurpose::Start | RunPurpose::Rollout(_)) {
+            for job in &mut scenario_jobs.jobs {
+                let is_old = run.part == RunPurpose::Start
+                    && job.old_version.is_some()
+                    && !self.is_rolled_out(run, &job.id);
+                job.old_stages = self.old_stages.get(&job.id).filter(|_| !is_old).cloned();
+            }
+        }
     }
 
     /// Returns the jobs that still wait for the scenario of a run.
@@ -188,6 +283,10 @@ impl RunQueue {
     /// Lets no further run begin.
     pub(crate) fn close(&mut self) {
         self.is_closed = true;
+    }
+
+    pub(crate) fn is_closed(&self) -> bool {
+        self.is_closed
     }
 
     /// Returns the names of the scenarios that have not begun.

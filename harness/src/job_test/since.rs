@@ -2,14 +2,13 @@
 
 use std::collections::BTreeSet;
 use std::path::Path;
-use std::sync::Arc;
 
-use rehearse_hcl::encoding::read_text;
 use rehearse_nomad::escape;
-use rehearse_nomad::setting::checksum;
 use rehearse_plan::job_check::{self, JobSourceText, is_job_file};
+use rehearse_scenario::accept::{Acceptance, Criteria};
+use rehearse_scenario::job::adapt::json::{all_tasks, list};
 use rehearse_scenario::job::adapt::{JobDiff, JobProfile, JobSettingPath, JobSettings, Substitute};
-use rehearse_scenario::job::{JobTestMode, ScenarioJobs};
+use serde_json::Value;
 
 use super::JobsUnderTest;
 use super::old_jobs::{OldJob, OptionsBeforeChange};
@@ -17,12 +16,11 @@ use super::old_tree::OldTree;
 use super::render::Rendering;
 use super::tree_copy::resolved;
 use super::unfollowed::UnreadFiles;
-use crate::deploy::{UserJob, UserJobFiles, VariableRecipients};
+use crate::deploy::{UserJob, VariableRecipients};
 use crate::failure::Failure;
 
 /// What a change has done to the jobs.
 pub(crate) struct Since {
-    tree: OldTree,
     pub(crate) changed: Vec<ChangedJob>,
     deleted: Vec<String>,
     /// The old versions of the changed jobs, as far as they had one.
@@ -30,24 +28,38 @@ pub(crate) struct Since {
     /// The positions of the skipped jobs that have changed.
     pub(crate) changed_skipped: Vec<usize>,
     pub(crate) unread: UnreadFiles,
+    /// The entries of `accept` that the change has added to `rehearse.hcl`.
+    added_entries: Vec<Acceptance>,
+    /// Whether it has chosen another Nomad, Consul or Vault there.
+    has_other_versions: bool,
     /// All jobs before the change.
-    before: Vec<UserJob>,
     pub(crate) old_profiles: Vec<JobProfile>,
 }
 
 pub(crate) struct ChangedJob {
     pub(crate) id: String,
-    pub(crate) diff: Arc<JobDiff>,
     /// Its position in [`Since::old`].
     pub(crate) old: Option<usize>,
     /// Whether the runs start its old version, and then roll out the new one.
     pub(crate) rolls_out: bool,
+    /// Whether it has a template that its old version lacks.
+    pub(crate) has_other_templates: bool,
 }
 
-impl Since {
-    fn changed_ids(&self) -> impl Iterator<Item = &String> {
-        self.changed.iter().map(|job| &job.id)
-    }
+/// The options that choose what the jobs run on.
+const VERSIONS: [&str; 3] = ["consul_version", "nomad_version", "vault_version"];
+
+fn templates(job: &UserJob) -> Vec<Value> {
+    let job = job.file.to_json().unwrap_or_default();
+    let templates = all_tasks(&job).flat_map(|(_, task)| list(task, "Templates"));
+    templates.cloned().collect()
+}
+
+fn has_other_templates(old: &UserJob, new: &UserJob) -> bool {
+    let known = templates(old);
+    templates(new)
+        .iter()
+        .any(|template| !known.contains(template))
 }
 
 fn copy(old: &UserJob) -> UserJob {
@@ -87,8 +99,7 @@ fn add_changed_artifacts(
 ) {
     for (source, file) in &job.tracked_artifacts {
         if tree.has_changed(file) {
-            let digest = checksum(job_check::read_bytes(file).unwrap_or_default());
-            diff.add_readers_of(source, &format!("{digest:?}"), settings);
+            diff.add_readers_of(source, settings);
         }
     }
 }
@@ -146,7 +157,6 @@ impl JobsUnderTest {
             .map(|jobs| BTreeSet::from_iter(jobs.into_iter().flat_map(|job| &job.file.declared)));
         let now = (&self.files.given.values, &declared);
         unread.add_unused_values(&tree, now, (&values, &declared_before));
-        unread.add_versions(&options.changed);
         if tree.lacks_merge_base {
             warnings.push(format!(
                 "warning: git does not know where this branch has left `{}`, so later changes there count as yours; try: {}",
@@ -154,7 +164,18 @@ impl JobsUnderTest {
                 tree.how_to_fetch()
             ));
         }
-        self.since = Some(self.changes(tree, before, unread));
+        let mut since = self.changes(&tree, before, unread);
+        for option in &options.changed {
+            since.has_other_versions |= VERSIONS.contains(&option.key.as_str());
+            if option.key == "accept" {
+                let added = option
+                    .now
+                    .iter()
+                    .filter(|entry| !option.before.contains(entry));
+                since.added_entries = added.filter_map(|entry| entry.parse().ok()).collect();
+            }
+        }
+        self.since = Some(since);
         Ok(warnings)
     }
 
@@ -184,18 +205,18 @@ impl JobsUnderTest {
         Ok(())
     }
 
-    fn changes(&self, tree: OldTree, before: Vec<OldJob>, mut unread: UnreadFiles) -> Since {
+    fn changes(&self, tree: &OldTree, before: Vec<OldJob>, mut unread: UnreadFiles) -> Since {
         let jobs = self.files.jobs.iter().chain(&self.skipped);
         let jobs = Vec::from_iter(jobs.map(|job| (job, job.settings(&|text| text))));
         let profiles = self.profiles();
-        let client_files = self.changed_client_files(&tree);
+        let client_files = self.changed_client_files(tree);
         let (mut changed, mut old_jobs, mut changed_skipped) = (Vec::new(), Vec::new(), Vec::new());
         for (index, partner) in pair(&jobs, &before).into_iter().enumerate() {
             let ((job, settings), old) = (&jobs[index], partner.map(|partner| &before[partner]));
             let mut diff = JobDiff::between(old.and_then(|old| old.settings.as_ref()), settings);
             let has_same_inputs =
-                !self.add_changed_inputs(&mut diff, &tree, &client_files, job, settings);
-            add_changed_artifacts(&mut diff, &tree, job, settings);
+                !self.add_changed_inputs(&mut diff, tree, &client_files, job, settings);
+            add_changed_artifacts(&mut diff, tree, job, settings);
             if let Some(old) = old.filter(|_| index < profiles.len()) {
                 unread.add_overridden_defaults(job, &old.overridden_defaults);
             }
@@ -211,45 +232,42 @@ impl JobsUnderTest {
                 |old: &OldJob| old.profile.has_service_instance() && old.settings.is_some();
             changed.push(ChangedJob {
                 id: profile.id.clone(),
-                diff: Arc::new(diff.with_outline(job.outline())),
+                has_other_templates: !has_same_inputs
+                    || old.is_none_or(|old| has_other_templates(&old.job, job)),
                 old: old.map(|_| old_jobs.len()),
                 rolls_out: profile.is_service && has_same_inputs && old.is_some_and(can_start),
             });
             old_jobs.extend(old.map(|old| copy(&old.job)));
         }
         let mut since = Since {
-            tree,
             changed,
             deleted: Vec::new(),
             old: old_jobs,
             changed_skipped,
             unread,
-            before: Vec::new(),
+            added_entries: Vec::new(),
+            has_other_versions: false,
             old_profiles: Vec::new(),
         };
-        for OldJob { job, profile, .. } in before {
+        for OldJob { profile, .. } in before {
             if self.skipped_ids.contains(&profile.id) {
                 continue;
             }
             if profiles.iter().all(|job| job.id != profile.id) {
                 since.deleted.push(profile.id.clone());
             }
-            since.before.push(job);
             since.old_profiles.push(profile);
         }
         since
     }
 
-    /// Returns each target of `--client-files` whose files have changed, with a digest of their new content.
-    fn changed_client_files(&self, tree: &OldTree) -> Vec<(&str, String)> {
+    /// Returns each target of `--client-files` whose files have changed.
+    fn changed_client_files(&self, tree: &OldTree) -> Vec<&str> {
         let mut changed = Vec::new();
         for (target, local) in &self.files.given.production.files {
-            let (local, mut digests) = (resolved(local), Vec::new());
-            for path in tree.changed.iter().filter(|path| path.starts_with(&local)) {
-                digests.push(checksum(job_check::read_bytes(path).unwrap_or_default()));
-            }
-            if !digests.is_empty() {
-                changed.push((target.as_str(), format!("{digests:?}")));
+            let local = resolved(local);
+            if tree.changed.iter().any(|path| path.starts_with(&local)) {
+                changed.push(target.as_str());
             }
         }
         changed
@@ -260,17 +278,17 @@ impl JobsUnderTest {
         &self,
         diff: &mut JobDiff,
         tree: &OldTree,
-        client_files: &[(&str, String)],
+        client_files: &[&str],
         job: &UserJob,
         settings: &JobSettings,
     ) -> bool {
         let mut has_any = false;
-        for (target, digest) in client_files {
-            has_any |= diff.add_readers_of(target, digest, settings);
+        for target in client_files {
+            has_any |= diff.add_readers_of(target, settings);
         }
-        for [id, file, rules] in &self.files.given.production.policies {
+        for [id, file, _] in &self.files.given.production.policies {
             if tree.has_changed(Path::new(file)) && *id == job.profile().id {
-                diff.add_input(JobSettingPath::default(), rules);
+                diff.add_input(JobSettingPath::default());
                 has_any = true;
             }
         }
@@ -281,13 +299,19 @@ impl JobsUnderTest {
         self.since.is_some()
     }
 
+    /// Tells the user's criteria which of their entries are part of the change.
+    pub fn criteria(&self, given: Criteria) -> Criteria {
+        let added = self.since.iter().flat_map(|since| &since.added_entries);
+        Criteria {
+            added: added.cloned().collect(),
+            ..given
+        }
+    }
+
     /// Returns the IDs of the jobs that have changed.
     pub fn changed(&self) -> Vec<String> {
-        self.since
-            .iter()
-            .flat_map(Since::changed_ids)
-            .cloned()
-            .collect()
+        let changed = self.since.iter().flat_map(|since| &since.changed);
+        changed.map(|job| job.id.clone()).collect()
     }
 
     /// Returns the IDs of the skipped jobs that have changed.
@@ -328,6 +352,7 @@ impl JobsUnderTest {
     }
 
     /// Returns the IDs of the changed jobs, and of those that need a changed or a deleted one; `None` without `--since`.
+    /// Another version of Nomad affects all.
     pub fn affected(&self) -> Option<Vec<String>> {
         let since = self.since.as_ref()?;
         let mut all = self.profiles();
@@ -339,9 +364,11 @@ impl JobsUnderTest {
                 .cloned(),
         );
         let is_touched = |id: &String| self.change_of(id).is_some() || since.deleted.contains(id);
-        let affected = all[..count]
-            .iter()
-            .filter(|job| is_touched(&job.id) || job.needs(&all).iter().any(is_touched));
+        let affected = all[..count].iter().filter(|job| {
+            since.has_other_versions
+                || is_touched(&job.id)
+                || job.needs(&all).iter().any(is_touched)
+        });
         Some(affected.map(|job| job.id.clone()).collect())
     }
 
@@ -366,10 +393,7 @@ impl JobsUnderTest {
     }
 
     pub(crate) fn old_version_of(&self, id: &str) -> Option<&UserJob> {
-        let since = self.since.as_ref()?;
-        since
-            .before
-            .get(since.old_profiles.iter().position(|old| old.id == id)?)
+        self.since.as_ref()?.old.get(self.change_of(id)?.old?)
     }
 
     /// Returns whether it stands for a service that the change has removed. Production will lack that, too.
@@ -378,81 +402,12 @@ impl JobsUnderTest {
         old.flat_map(|old| &old.provides)
             .any(|name| substitute.is_for_service(name))
     }
-
-    /// Marks the jobs whose start shows how they were before the change.
-    pub(crate) fn mark_old_versions(&self, scenario_jobs: &mut ScenarioJobs) {
-        let Some(since) = &self.since else {
-            for job in &mut scenario_jobs.jobs {
-                job.is_baseline = self.is_baseline;
-            }
-            return;
-        };
-        let mut differing = Vec::from_iter(since.changed_ids().chain(&since.deleted));
-        differing.retain(|id| {
-            !scenario_jobs
-                .jobs
-                .iter()
-                .any(|job| job.id == **id && job.has_next())
-        });
-        for job in &mut scenario_jobs.jobs {
-            let old = since.old_profiles.iter().find(|old| old.id == job.id);
-            let needed = old
-                .map(|old| old.needs(&since.old_profiles))
-                .unwrap_or_default();
-            // The user's own tests may use any job.
-            job.is_baseline = !differing
-                .iter()
-                .any(|id| self.tests.has_tests() || **id == job.id || needed.contains(id));
-            if job.has_next() {
-                job.is_changed = true;
-                job.hurry_old_version();
-            }
-        }
-    }
-
-    /// Returns the same jobs as they were before the change, with those that they needed then.
-    pub(crate) fn before_change(&self) -> Option<Self> {
-        let since = self.since.as_ref()?;
-        let mut ids = Vec::from_iter(self.files.jobs.iter().map(|job| job.profile().id));
-        if self.tests.has_tests() {
-            ids.extend_from_slice(&since.deleted);
-        }
-        let ids = with_needed(ids, &since.old_profiles);
-        let mut files = UserJobFiles {
-            jobs: since.before.iter().map(copy).collect(),
-            given: self.files.given.clone(),
-        };
-        drop(files.retain(|id| ids.iter().any(|own| own == id)));
-        let production = &mut files.given.production;
-        production.policies.retain_mut(|[job, file, rules]| {
-            let old = since.tree.old_input(Path::new(file));
-            let Some(old) = old.and_then(|path| read_text(&path).ok()) else {
-                return false;
-            };
-            *rules = old;
-            since.old_profiles.iter().any(|old| old.id == *job)
-        });
-        let inputs = std::mem::take(&mut production.files).into_iter();
-        production.files = inputs
-            .filter_map(|(target, local)| Some((target, since.tree.old_input(&local)?)))
-            .collect();
-        Some(Self {
-            files,
-            tests: ScenarioJobs {
-                aim: None,
-                ..self.tests.clone()
-            },
-            mode: JobTestMode::App,
-            is_baseline: true,
-            changes_templates: self.changes_templates,
-            ..Self::default()
-        })
-    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::deploy::UserJobFiles;
     use crate::deploy::launch::JobInputs;
 
     fn shell(folder: &Path, script: &str) {
@@ -511,33 +466,24 @@ mod tests {
             "git checkout -q main; {}; git commit -qam b; git checkout -q work",
             edit("other", "v1")
         );
-        for (change, now, before) in [
-            (edit("other", "v1"), "other", "other"),
-            (edit("front", "v1"), "backend db front", "backend db front"),
-            (edit("db", "v1"), "backend db front", "backend db front"),
+        for (change, started) in [
+            (edit("other", "v1"), "other"),
+            (edit("front", "v1"), "backend db front"),
+            (edit("db", "v1"), "backend db front"),
             (
                 edit("backend", "name = \"backend\"").replace("/v2/", "/name = \"api\"/"),
                 "backend db front",
-                "backend db front",
             ),
-            (
-                "rm backend.nomad.hcl".to_owned(),
-                "front",
-                "backend db front",
-            ),
-            ("rm other.nomad.hcl".to_owned(), "", ""),
-            (on_main, "", ""),
+            ("rm backend.nomad.hcl".to_owned(), "front"),
+            ("rm other.nomad.hcl".to_owned(), ""),
+            (on_main, ""),
         ] {
             let folder = repository();
             shell(folder.path(), &change);
             for pattern in [folder.path().to_owned(), folder.path().join("*.hcl")] {
                 let mut jobs_under_test = compared(&pattern, "main").unwrap();
                 jobs_under_test.keep_affected();
-                assert_eq!(ids(&jobs_under_test), now, "{change}");
-                let old = ids(&jobs_under_test.before_change().unwrap());
-                let mut old = Vec::from_iter(old.split_whitespace());
-                old.sort_unstable();
-                assert_eq!(old.join(" "), before, "{change}");
+                assert_eq!(ids(&jobs_under_test), started, "{change}");
             }
         }
     }

@@ -6,28 +6,25 @@ use std::path::{Path, PathBuf};
 
 use regex::regex;
 use rehearse_jobspec::jobspec::Values;
-use rehearse_nomad::finding::RunFindingKind;
+use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::listing::{self, ListingDepth};
 use rehearse_plan::job_check::{is_job_file, searchable_text};
-use rehearse_scenario::job::adapt::{JobSettingPath, UntestedChange};
+use rehearse_scenario::job::adapt::JobSettingPath;
 use serde_json::Value;
 
+use super::JobsUnderTest;
 use super::inputs::{ChangedFile, InputUsers};
 use super::old_tree::OldTree;
 use super::tree_copy::resolved;
-use super::{ChangedOption, JobsUnderTest};
 use crate::deploy::UserJob;
-
-/// The options that choose what the jobs run on.
-const VERSIONS: [&str; 3] = ["consul_version", "nomad_version", "vault_version"];
 
 /// The variables of all jobs.
 type Declared<'j> = BTreeSet<&'j String>;
 
 #[derive(Default)]
 pub(crate) struct UnreadFiles {
-    /// By their names.
-    pub(crate) unfollowed: BTreeMap<String, UntestedChange>,
+    /// Why each was not read, by its name.
+    pub(crate) unfollowed: BTreeMap<String, RunFinding>,
     pub(crate) others: Vec<String>,
 }
 
@@ -69,7 +66,7 @@ impl UnreadFiles {
                 .why_input(&file)
                 .or_else(|| why_unread_source(&file, copy.is_some()))
             {
-                Some(why) => files.add(&shown, &shown, &why, &file.text),
+                Some(why) => files.add(&shown, &shown, &why),
                 None if file.top.is_some() => files.others.push(shown),
                 None => {}
             }
@@ -109,7 +106,7 @@ impl UnreadFiles {
                 } else {
                     continue;
                 };
-                self.add(&file.name, &file.name, &why, &values.to_string());
+                self.add(&file.name, &file.name, &why);
             }
         }
     }
@@ -128,29 +125,15 @@ impl UnreadFiles {
                     .place(&JobSettingPath::of_variable(&name))
                     .to_owned();
                 let why = "another value overrides it. To test it, do not set the variable";
-                self.add(&subject, &place, why, &default.to_string());
+                self.add(&subject, &place, why);
             }
         }
     }
 
-    /// Adds the options that choose a version. Both sides of a comparison would get the new one.
-    pub(crate) fn add_versions(&mut self, changed: &[ChangedOption]) {
-        for ChangedOption {
-            key, now, place, ..
-        } in changed
-        {
-            if VERSIONS.contains(&key.as_str()) {
-                let why = "it changes no job. To test all jobs with it, leave out `--since`";
-                self.add(key, place, why, &now.concat());
-            }
-        }
-    }
-
-    fn add(&mut self, name: &str, place: &str, why: &str, content: &str) {
+    fn add(&mut self, name: &str, place: &str, why: &str) {
         let text = format!("the change to `{name}` did not run: {why}");
         let finding = RunFindingKind::Unproven.with(text).at(place);
-        let untested = UntestedChange::new(finding, name, content);
-        self.unfollowed.insert(name.to_owned(), untested);
+        self.unfollowed.insert(name.to_owned(), finding);
     }
 }
 

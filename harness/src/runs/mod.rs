@@ -63,6 +63,8 @@ pub struct ScenarioRun {
     /// Seed for random choices.
     pub seed: u64,
     pub part: RunPurpose,
+    /// The jobs on its cluster, if they are not all.
+    pub batch: Vec<String>,
     /// Whether it was selected because the command names no scenario.
     pub is_default: bool,
 }
@@ -75,6 +77,7 @@ impl ScenarioRun {
             argument,
             seed,
             part: RunPurpose::Alone,
+            batch: Vec::new(),
             is_default: false,
         }
     }
@@ -126,7 +129,10 @@ impl ScenarioRun {
         script.folder.is_none()
             && matches!(
                 self.part,
-                RunPurpose::Start | RunPurpose::Restart(_) | RunPurpose::Templates(_)
+                RunPurpose::Start
+                    | RunPurpose::Stop(..)
+                    | RunPurpose::Restart(_)
+                    | RunPurpose::Templates(_)
             )
             || scenario::built_in_scripts()
                 .iter()

@@ -9,7 +9,7 @@ use std::{fs, io};
 
 use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
-use rehearse_nomad::finding::{RunFinding, RunFindingKind};
+use rehearse_nomad::finding::RunFindingKind;
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::timeline::TimelineRecorder;
 use rehearse_plan::lists::{grouped, joined};
@@ -174,13 +174,6 @@ impl Reporter {
         self.update_files();
     }
 
-    /// Adds what was found later to the report of the first run.
-    pub(crate) fn add_to_first(&self, findings: Vec<RunFinding>) {
-        if let Some(first) = lock(&self.reports).values_mut().next() {
-            first.findings.extend(findings);
-        }
-    }
-
     pub(crate) fn outcomes(&self) -> MutexGuard<'_, JobOutcomes> {
         lock(&self.outcomes)
     }
@@ -207,7 +200,11 @@ impl Reporter {
         begun.extend(lock(&self.reports).keys().chain([&number]));
         let number = begun.len();
         let total = lock(&self.planned).len() - self.cancelled().len();
-        let jobs = match run.part.aims() {
+        let aims = match run.part.aims() {
+            [] => &run.batch,
+            aims => aims,
+        };
+        let jobs = match aims {
             [] => "all jobs".to_owned(),
             jobs if jobs.len() > 5 => format!("{} jobs", jobs.len()),
             jobs => jobs.join(", "),
@@ -266,7 +263,7 @@ impl Reporter {
                             .push(RunFindingKind::Jobs.listing(run.part.aims()));
                         jobs.record(&report);
                     } else if run.part != RunPurpose::Alone {
-                        jobs.record_missing_run();
+                        jobs.record_missing_run(&run.batch);
                     }
                     report
                 }

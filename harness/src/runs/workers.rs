@@ -13,6 +13,7 @@ use rehearse_nomad::finding::RunFindingKind;
 use rehearse_nomad::target::{Capability, Target as _};
 use rehearse_scenario::job::JobTestMode;
 use rehearse_scenario::mutex::lock;
+use rehearse_scenario::report::Report;
 use rehearse_scenario::runner::{self, ClusterFate, ReportFolder, RunRequest};
 use rehearse_scenario::scenario::Scenario;
 use rehearse_scenario::step::Step;
@@ -22,9 +23,10 @@ use super::history::History;
 use super::{NewClusters, Reporter, ScenarioRun, Size, ignored_settings, passed};
 use crate::failure::Failure;
 use crate::host::CallingProgram;
+use crate::job_test::batches::{self, Capacity};
 use crate::job_test::kept_jobs::{self, RunningJobs};
 use crate::job_test::{
-    JobsUnderTest, PreparedRun, RunPurpose, RunQueue, SupportingJobs, before, stragglers,
+    JobsUnderTest, PreparedRun, RunPurpose, RunQueue, SupportingJobs, stragglers,
 };
 
 /// Memory that one agent needs, in MiB: twice the measured use.
@@ -132,11 +134,13 @@ pub async fn run_all(
     runs: Vec<ScenarioRun>,
 ) -> Result<Vec<String>, Failure> {
     let mut has_spare_cluster = false;
+    let mut batches = Vec::new();
     let jobs = match options.clusters {
         ClusterSource::Existing { .. } => 1,
         ClusterSource::New { new, engine } => {
             new.fit_version(&runs, options.watched);
             let machine = engine.report().await?;
+            batches = batches_of_jobs(options, &machine, new.is_simulated())?;
             let sizes = runs.iter().map(|run| options.clusters.size_for(run));
             let largest = sizes.map(|size| size.agents()).max();
             let most = max_clusters(&machine, largest.unwrap_or(0), new.is_simulated());
@@ -156,11 +160,50 @@ pub async fn run_all(
     };
     let mut schedule = RunQueue::new(runs, options.watched);
     schedule.may_split = options.reporter.mode() == JobTestMode::JobTest && has_spare_cluster;
-    let queue = Mutex::new(schedule);
-    for outcome in join_all((0..jobs).map(|_| work(options, &queue))).await {
-        outcome?;
+    let mut left = Vec::new();
+    let mut has_kept_cluster = false;
+    for mut queue in schedule.in_batches(&batches, options.reporter) {
+        if has_kept_cluster {
+            queue.close();
+        }
+        let queue = Mutex::new(queue);
+        for outcome in join_all((0..jobs).map(|_| work(options, &queue))).await {
+            outcome?;
+        }
+        has_kept_cluster = options.each_run.keep && lock(&queue).is_closed();
+        left.extend(lock(&queue).left());
     }
-    Ok(lock(&queue).left())
+    Ok(left)
+}
+
+/// Divides the jobs of `app`, unless the user's own tests may need any of them.
+fn batches_of_jobs(
+    options: &RunOptions<'_>,
+    machine: &EngineReport,
+    is_simulated: bool,
+) -> Result<Vec<Vec<String>>, Failure> {
+    let Some(jobs) = options
+        .watched
+        .filter(|jobs| jobs.mode.is_app() && !jobs.tests.has_tests())
+    else {
+        return Ok(Vec::new());
+    };
+
+    let capacity = Capacity {
+        memory: machine.memory >> 20,
+        processors: machine.processors,
+        is_simulated,
+    };
+    let batches = batches::divide(&jobs.profiles(), capacity)?;
+    if batches.len() > 1 {
+        options.reporter.printer().progress(&format!(
+            "testing the jobs in {} batches: the engine's machine has {} CPUs and {} MiB of memory",
+            batches.len(),
+            capacity.processors,
+            capacity.memory
+        ));
+    }
+    Ok(batches)
 }
 
 /// Returns the next run with its number and the cluster that it needs. It prefers one that needs the current cluster.
@@ -304,11 +347,13 @@ async fn run_one(
     {
         supporting_jobs.check_still_up(cluster).await?;
     }
-    let broken = before::broken_old_versions(options, &run, &report);
-    if !broken.is_empty() {
-        lock(queue).rolled_out(&run).extend(broken);
-        lock(queue).put_back(number, run);
-        return slot.remove().await.map(|()| false);
+    if !report.old_versions_to_replace().is_empty() {
+        note_broken_old_versions(options.reporter, &report);
+        lock(queue).repeat_with_new_versions(number, run, &report);
+        if !report.cluster_fit {
+            slot.remove().await?;
+        }
+        return Ok(false);
     }
     options.reporter.add(number, report.clone());
     if !passed(&report) && options.each_run.keep {
@@ -329,6 +374,16 @@ async fn run_one(
         give_up_cluster(options, queue, slot).await?;
     }
     Ok(false)
+}
+
+fn note_broken_old_versions(reporter: &Reporter, report: &Report) {
+    for job in report.old_versions_to_replace() {
+        if !report.has_passed(job) {
+            reporter.message(&format!(
+                "note: the old version of `{job}` does not start, so the new one starts without it"
+            ));
+        }
+    }
 }
 
 async fn prepare_cluster(
@@ -388,12 +443,19 @@ async fn fit_jobs(
     cluster: &LocalCluster,
 ) -> Result<RunningJobs, Failure> {
     let progress = |line: &str| options.reporter.printer().progress(line);
-    let fitted = jobs_under_test.application(cluster, &progress).await;
+    let criteria = options.reporter.criteria();
+    let fitted = jobs_under_test
+        .application(cluster, &criteria, &progress)
+        .await;
+    for job in fitted.iter().flat_map(|fitted| &fitted.newly_invalid) {
+        options.reporter.outcomes().record_valid_old_version(job);
+    }
     if options.reporter.mode() == JobTestMode::JobTest {
         jobs_under_test
             .add_rejections(&mut options.reporter.outcomes(), options.reporter.secrets());
     }
-    Ok(RunningJobs::new(fitted?))
+    let fitted = fitted?;
+    Ok(RunningJobs::new(fitted.scenario_jobs, fitted.findings))
 }
 
 /// Aims a run of `app` at its jobs. Returns whether there is anything to disturb.
@@ -404,7 +466,14 @@ async fn aim(
     cluster: &LocalCluster,
 ) -> bool {
     let scenario_jobs = &mut jobs.scenario_jobs;
-    lock(queue).leave_out_absent(run, scenario_jobs);
+    lock(queue).prepare_jobs(run, scenario_jobs);
+    // Those about the jobs of other batches belong to their runs.
+    jobs.findings.retain(|finding| {
+        run.batch.is_empty()
+            || finding
+                .jobs()
+                .all(|job| run.batch.iter().any(|own| own == job))
+    });
     let rolled_out = lock(queue).rolled_out(run).clone();
     let waiting = lock(queue).waiting_for(run);
     let is_needed = match &mut run.part {
@@ -419,6 +488,13 @@ async fn aim(
                 .iter()
                 .any(|job| job.id == *id && !job.template_changes.is_empty())
         }),
+        RunPurpose::Stop(groups, aims) => {
+            aims.retain(|id| {
+                let mut jobs = scenario_jobs.jobs.iter();
+                jobs.any(|job| job.id == *id && !job.groups_to_stop(*groups).is_empty())
+            });
+            !aims.is_empty()
+        }
         part @ RunPurpose::Restart(_) => part.retain(|id| {
             let mut jobs = scenario_jobs.jobs.iter();
             jobs.any(|job| job.id == *id && job.is_worth_restarting())

@@ -32,7 +32,6 @@ fn all_commands() -> Vec<String> {
 
 fn each_kind_of_tool_renders_both_sides() {
     for options in all_commands() {
-        let options = format!("{options} --fail-on untested");
         let (code, text) = since(TEMPLATES, "edit jobs/web.nomad", &options);
         assert_eq!(code, Some(10), "{options}: {text}");
         assert!(text.starts_with("changed: web\n"), "{options}: {text}");

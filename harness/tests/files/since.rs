@@ -6,6 +6,7 @@ crate::tests! {
     what_changes_no_parsed_job_runs_nothing: [],
     each_side_has_its_own_files_and_values: [],
     a_changed_input_that_no_job_reads_is_not_tested: [],
+    another_version_of_nomad_starts_all_jobs: [],
     a_value_that_no_job_gets_and_a_deleted_template_are_not_tested: [],
     a_file_that_a_job_names_or_that_sets_its_variable_is_an_input: [],
     a_file_that_only_resembles_an_input_is_none: [],
@@ -62,11 +63,11 @@ fn what_changes_no_parsed_job_runs_nothing() {
         ("eval \"$SUBMODULE jobs/shared\"", "echo x >README", "jobs"),
         (WEB, "options 'fact = [\"dns\"]'", "jobs"),
     ] {
-        let (code, text) = since(before, change, &format!("{path} --fail-on untested"));
+        let (code, text) = since(before, change, path);
         assert_eq!(code, Some(0), "{change}: {text}");
         assert!(text.starts_with("no job has changed"), "{change}: {text}");
     }
-    let (code, text) = since(WEB, "echo x >jobs/README", "jobs --fail-on untested");
+    let (code, text) = since(WEB, "echo x >jobs/README", "jobs");
     assert_eq!(code, Some(0), "{text}");
     assert!(text.contains("other changed files: jobs/README"), "{text}");
 }
@@ -111,23 +112,21 @@ fn a_changed_input_that_no_job_reads_is_not_tested() {
     for (before, file, options) in cases {
         let change = format!("edit {file}");
         let (code, text) = since(before, &change, &format!("jobs {options}"));
-        let first_line = format!("not tested: the change to `{file}` did not run\n");
-        assert!(code == Some(0) && text.contains(&first_line), "{text}");
+        let reason = format!("not tested: the change to `{file}` did not run");
+        assert!(code == Some(31) && text.contains(&reason), "{text}");
         assert!(text.contains("::warning file="), "{text}");
-        let required = format!("jobs --fail-on untested {options}");
-        let (code, text) = since(before, &change, &required);
-        assert_eq!(code, Some(31), "{file}");
-        let fact = text.split('`').find(|part| part.starts_with("--fact "));
-        let (code, text) = since(before, &change, &format!("{required} {}", fact.unwrap()));
+        assert!(text.contains(&format!("\"{file}:unread\",")), "{text}");
+
+        let accepted = format!("jobs {options} --accept {file}:unread");
+        let (code, text) = since(before, &change, &accepted);
         assert!(code == Some(0) && !text.contains("::warning"), "{text}");
     }
-    let version = "options 'consul_version = \"1.20.111\"'";
-    let (code, text) = since(version, "edit rehearse.hcl", "jobs --fail-on untested");
-    assert_eq!(code, Some(31), "{text}");
-    assert!(
-        text.contains("::warning file=rehearse.hcl,line=3"),
-        "{text}"
-    );
+}
+
+fn another_version_of_nomad_starts_all_jobs() {
+    let version = "options 'nomad_version = \"1.9.111\"'";
+    let (code, text) = since(version, "edit rehearse.hcl", "jobs");
+    assert_eq!(code, Some(10), "{text}");
 }
 
 fn a_value_that_no_job_gets_and_a_deleted_template_are_not_tested() {
@@ -143,11 +142,7 @@ fn a_value_that_no_job_gets_and_a_deleted_template_are_not_tested() {
         (TERRAFORM, "rm jobs/web/web.tftpl", "", "Terraform makes jobs of it"),
     ];
     for (before, change, options, why) in cases {
-        let (code, text) = since(
-            before,
-            change,
-            &format!("jobs --fail-on untested {options}"),
-        );
+        let (code, text) = since(before, change, &format!("jobs {options}"));
         assert!(code == Some(31) && text.contains(why), "{change}: {text}");
     }
 }
@@ -180,7 +175,7 @@ fn a_file_that_a_job_names_or_that_sets_its_variable_is_an_input() {
         (values("prod.vars"), "edit prod.vars", "add `--job-var-file prod.vars`"),
     ];
     for (before, change, why) in cases {
-        let (code, text) = since(&before, change, "jobs --fail-on untested");
+        let (code, text) = since(&before, change, "jobs");
         assert!(code == Some(31) && text.contains(why), "{change}: {text}");
     }
 }
@@ -204,7 +199,7 @@ fn a_file_that_only_resembles_an_input_is_none() {
         (&other_terraform, "echo x >jobs/boot.sh"),
         (&foreign, "edit install.sh"),
     ] {
-        let (code, text) = since(before, change, "jobs --fail-on untested");
+        let (code, text) = since(before, change, "jobs");
         assert_eq!(code, Some(0), "{change}: {text}");
         assert!(text.contains("no job has changed"), "{change}: {text}");
     }
@@ -251,7 +246,7 @@ fn a_skipped_job_is_checked_but_does_not_count() {
     let before = format!("{WEB}; options 'skip_job = [\"web\"]'");
     let typo = "sed s/driver/drivr/ jobs/web.nomad.hcl >edited; mv edited jobs/web.nomad.hcl";
     for (change, is_annotated) in [("edit jobs/web.nomad.hcl", false), (typo, true)] {
-        let (code, text) = since(&before, change, "jobs --fail-on untested");
+        let (code, text) = since(&before, change, "jobs");
         assert_eq!(code, Some(0), "{text}");
         assert!(text.contains("changed, but skipped: `web`\n"), "{text}");
         let annotation = "::warning file=jobs/web.nomad.hcl,line=";

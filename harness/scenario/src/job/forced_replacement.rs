@@ -1,15 +1,15 @@
-//! Nomad applies a change to `update` or to a check in place. No task starts with the new settings then, so a mistake in
-//! them would show only in the deployment after this one.
+//! Nomad applies a change to `update`, to a check, or to how tasks stop, in place. No task starts with the new settings
+//! then, so a mistake in them would show only in a later deployment.
 
 use serde_json::{Value, json};
 
-use super::adapt::json::{list, list_mut, services, text};
+use super::adapt::json::{group_and_tasks, list, list_mut, services, text};
 use super::named;
 
 /// The key in a group's `meta` that makes Nomad replace its allocations.
 const REPLACED: &str = "rehearse_replaced";
 
-/// Makes Nomad replace the allocations of each group of `next` whose `update` or checks differ from those in `first`.
+/// Makes Nomad replace the allocations of each group of `next` in which these settings differ from `first`.
 pub(super) fn replace_changed_groups(first: &Value, next: &mut Value) {
     for new in list_mut(next, "TaskGroups") {
         let old = named(list(first, "TaskGroups"), text(new, "Name"));
@@ -17,10 +17,19 @@ pub(super) fn replace_changed_groups(first: &Value, next: &mut Value) {
             continue;
         }
 
-        if old["Update"] != new["Update"] || check_settings(old) != check_settings(new) {
+        if old["Update"] != new["Update"]
+            || check_settings(old) != check_settings(new)
+            || stop_settings(old) != stop_settings(new)
+        {
             new["Meta"][REPLACED] = json!("true");
         }
     }
+}
+
+fn stop_settings(group: &Value) -> Vec<[&Value; 3]> {
+    group_and_tasks(group)
+        .map(|(_, owner)| ["ShutdownDelay", "KillSignal", "KillTimeout"].map(|name| &owner[name]))
+        .collect()
 }
 
 /// Returns the settings that decide whether the checks of a group pass, and what follows if they do not.

@@ -6,7 +6,7 @@ use rehearse_jobspec::jobspec::JobFileBlock;
 use rehearse_nomad::finding::FileLocation;
 use serde::{Deserialize, Serialize};
 
-use super::adapt::{JobSourceMap, ParsedJobFile, ReplacedSettings, Substitute};
+use super::adapt::{JobSourceMap, ParsedJobFile, Substitute};
 
 /// A setting of a group. Some belong to a task or a service, whose name they have.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -38,9 +38,6 @@ pub struct JobSettingLocations {
     /// What its tasks get in place of the real thing.
     #[serde(default)]
     pub substitutes: Vec<Substitute>,
-    /// The settings that do not run as they are written.
-    #[serde(skip)]
-    pub replaced: Vec<ReplacedSettings>,
     /// The file and its variables, as `nomad job run` sends them beside the job. They may contain secrets.
     #[serde(skip)]
     pub submission: serde_json::Value,

@@ -22,7 +22,8 @@ pub(crate) use self::endpoint::request_of;
 pub(crate) use self::locations::GroupSetting;
 pub use self::locations::JobSettingLocations;
 pub use self::name::JobName;
-pub use self::scenario_jobs::{JobTestMode, JobsAtStart, ScenarioJobs, UserRequest};
+pub use self::scenario_jobs::{JobTestMode, JobsAtStart, ScenarioJobs, StoppedGroups, UserRequest};
+pub use self::stage::JobStages;
 use crate::job::adapt::json::{all_tasks, count, field_texts, list, list_mut, services, text};
 use crate::job::adapt::{NETWORK_TASK, is_stand_in};
 
@@ -163,6 +164,16 @@ fn named<'v>(all: &'v [Value], name: &str) -> &'v Value {
     found.unwrap_or(&Value::Null)
 }
 
+/// Why a job starts in its version from before the change of `--since`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum OldVersionUse {
+    /// The new version is rolled out over it.
+    Rollout,
+    /// It only shows how far the new version must get, and is removed before that starts.
+    Comparison,
+}
+
 /// A job that a scenario must watch.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ScenarioJob {
@@ -184,12 +195,12 @@ pub struct ScenarioJob {
     /// The groups of a system job that were seen running on only one client.
     #[serde(default)]
     on_one_client: Vec<String>,
-    /// With `--since`: whether its first version, and those of the jobs that it needs, are from before the change.
+    /// Is set if its first version is from before the change of `--since`.
     #[serde(default)]
-    pub is_baseline: bool,
-    /// With `--since`: whether its next version differs from its first one.
+    pub old_version: Option<OldVersionUse>,
+    /// How far that version has got in an earlier run.
     #[serde(default)]
-    pub is_changed: bool,
+    pub old_stages: Option<JobStages>,
     /// With `--since`: whether one crash decides. Either the old version is skipped, or it has started without any.
     #[serde(default)]
     pub ends_at_first_crash: bool,
@@ -201,7 +212,7 @@ pub struct ScenarioJob {
 impl ScenarioJob {
     /// Reads the details of a job in the API's format. `stand_ins` are the tasks that are replaced by the
     /// built-in workload. `next` is the version that a rollout uses; by default, only the job's metadata
-    /// changes. A group whose `update` or checks differ in `next` gets new allocations.
+    /// changes. A group gets new allocations if `next` changes how they start or stop.
     pub fn new(job: Value, mut next: Option<Value>, stand_ins: &[String], clients: usize) -> Self {
         if let Some(next) = &mut next {
             forced_replacement::replace_changed_groups(&job, next);
@@ -233,8 +244,8 @@ impl ScenarioJob {
             needs: Vec::new(),
             template_changes: Vec::new(),
             on_one_client: Vec::new(),
-            is_baseline: false,
-            is_changed: false,
+            old_version: None,
+            old_stages: None,
             ends_at_first_crash: false,
             worked_with: BTreeSet::new(),
             next: next.map(UserJobVersion::without_lines),
@@ -272,7 +283,6 @@ impl ScenarioJob {
     /// Shortens the start of the version that a change replaces, which is not under test. Its `min_healthy_time` stays if
     /// no check shows that it works, or if its crash during the rollout could be due to another group's new version.
     pub fn hurry_old_version(&mut self) {
-        self.ends_at_first_crash = true;
         if let [group] = list_mut(&mut self.first.job, "TaskGroups")
             && group["Update"].is_object()
             && matches!(text(&group["Update"], "HealthCheck"), "" | "checks")
@@ -297,12 +307,14 @@ impl ScenarioJob {
 
     /// Forgets the next version. With `is_rolled_out`, that one runs from now on.
     pub fn end_rollout(&mut self, is_rolled_out: bool, clients: usize) {
+        self.old_version = None;
         if let Some(next) = self.next.take()
             && is_rolled_out
         {
             *self = Self {
                 endpoints: self.endpoints_of(&next.job),
                 needs: std::mem::take(&mut self.needs),
+                old_stages: self.old_stages.take(),
                 template_changes: std::mem::take(&mut self.template_changes),
                 ..Self::new(next.job, None, &[], clients)
                     .with_lines(next.lines, JobSettingLocations::default())
@@ -384,13 +396,19 @@ impl ScenarioJob {
         }
     }
 
-    /// Returns the groups of its next version in which a program of the user runs when an allocation stops.
-    pub(crate) fn groups_with_poststop(&self) -> Vec<String> {
+    /// Returns the groups of which `job-stop` stops an allocation. How a stand-in stops shows nothing.
+    pub fn groups_to_stop(&self, which: StoppedGroups) -> Vec<String> {
         let mut names = Vec::new();
-        for group in self.next.iter().flat_map(UserJobVersion::groups) {
-            let mut tasks = list(group, "Tasks").iter();
-            if count(group) > 0 && tasks.any(|task| is_poststop(task) && !is_stand_in(task)) {
-                names.push(text(group, "Name").to_owned());
+        for group in self.last().groups() {
+            let name = text(group, "Name");
+            let pauses = !self.is_system() && count(group) == 1 && !self.has_canary(name);
+            let is_chosen = match which {
+                StoppedGroups::All => true,
+                StoppedGroups::Redundant => !pauses,
+                StoppedGroups::Single => pauses,
+            };
+            if is_chosen && count(group) > 0 && self.last().has_own_program(name) {
+                names.push(name.to_owned());
             }
         }
         names

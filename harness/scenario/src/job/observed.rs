@@ -1,42 +1,26 @@
-//! What a run has observed of one job, in a form that can be compared with another version of that job.
+//! What a run has observed of one job: what the next runs must know, and the ways in which it has failed.
 
 use std::collections::BTreeSet;
 
 use crate::accept::ConcernKind;
 use crate::failure_kind::StepFailureKind;
-use crate::job::adapt::JobCoverage;
-use crate::job::stage::JobStages;
+use crate::job::{JobStages, OldVersionUse};
 
-/// What a run has observed of one job, for comparison with another version of that job. The observations are neither
-/// stored nor printed.
+/// What the next runs must know about a job. It is neither stored nor printed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ObservedJob {
-    /// See [`OwnJob::is_baseline`](super::ScenarioJob::is_baseline).
-    pub(crate) is_baseline: bool,
     /// Whether the run was given a next version, too.
     pub has_next: bool,
+    /// Is set if its first version is from before the change of `--since`.
+    pub old_version: Option<OldVersionUse>,
     /// Whether any task of its last version is not a stand-in.
     pub has_own_program: bool,
-    pub(crate) first_stand_ins: usize,
-    pub(crate) last_stand_ins: usize,
     /// The keys of all substitutes of its first version.
     pub substitutes: BTreeSet<String>,
-    /// The keys of those substitutes that may have caused its failure.
-    pub(crate) suspects: BTreeSet<String>,
-    /// The [`signature`] of each error with which a task has stopped.
-    pub(crate) errors: BTreeSet<String>,
-    /// Each way in which it has failed.
-    pub(crate) symptoms: BTreeSet<JobSymptom>,
-    pub(crate) stages: JobStages,
-    /// How much of its last version has run.
-    pub(crate) coverage: JobCoverage,
+    pub stages: JobStages,
     pub has_crashed: bool,
-    /// Whether an allocation that a rollout has created became healthy.
-    pub(crate) was_updated_and_healthy: bool,
     /// Whether its old version has crashed within the `min_healthy_time` that it was spared.
-    pub has_old_version_crashed: bool,
-    /// Whether its next version has failed in a way that the start of the old one rules out for that.
-    pub(crate) fails_where_old_started: bool,
+    pub(crate) has_old_version_crashed: bool,
 }
 
 /// A way in which a job fails. It is the same for the same mistake in two versions.
@@ -56,10 +40,6 @@ pub(crate) enum JobSymptom {
     FailedReload(String),
     /// Of a group.
     LostData(String),
-    /// A measurement has exceeded its limit.
-    Measure(String),
-    /// The user's own test has failed.
-    Check,
     /// A step has waited for it in vain.
     Wait,
     /// Its rollout has broken a promise, for no known reason.

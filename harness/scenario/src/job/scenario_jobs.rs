@@ -26,6 +26,8 @@ pub struct ScenarioJobs {
     pub only_starts: bool,
     /// The jobs that a run of `app` disturbs, in place of `aim`.
     pub aims: Vec<String>,
+    /// The groups of these jobs that `job-stop` is about.
+    pub stopped_groups: StoppedGroups,
     /// The client that gets its fault, if that is known already.
     pub node: Option<String>,
     /// The jobs that have their only instance of a group on that client.
@@ -54,6 +56,17 @@ impl JobTestMode {
     pub fn is_app(self) -> bool {
         self != Self::Scenario
     }
+}
+
+/// A choice among a job's groups. A group that pauses, such as a database, may make requests to the others fail, so
+/// these are stopped in different runs.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize)]
+pub enum StoppedGroups {
+    #[default]
+    All,
+    /// Those with several instances or with canaries, which promise to lose no request in a deployment.
+    Redundant,
+    Single,
 }
 
 /// Whether a run starts the jobs itself.

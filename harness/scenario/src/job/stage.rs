@@ -1,4 +1,4 @@
-//! How far the tasks of a job get. `--since` compares that for the old and the new version.
+//! How far the tasks of a job get. With `--since`, no entry of `--accept` lets a job get less far than its old version.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -8,8 +8,6 @@ use serde::{Deserialize, Serialize};
 /// The last stage that a task has reached, from the first to the last.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) enum TaskStage {
-    /// Nomad does not accept its job.
-    Rejected,
     Accepted,
     /// A client has its allocation.
     Placed,
@@ -18,25 +16,21 @@ pub(crate) enum TaskStage {
     Started,
     /// For a batch job, it has completed.
     Healthy,
-    /// It has replaced the version before it, and the run has passed.
-    RolledOut,
 }
 
 impl fmt::Display for TaskStage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Self::Rejected => "rejected",
             Self::Accepted => "accepted",
             Self::Placed => "placed",
             Self::Prepared => "prepared",
             Self::Started => "started",
             Self::Healthy => "healthy",
-            Self::RolledOut => "rolled out",
         })
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct TaskProgress {
     pub(crate) stage: TaskStage,
     /// Whether the task itself has failed there. Otherwise it may have waited for another, or ended with it.
@@ -44,19 +38,10 @@ pub(crate) struct TaskProgress {
 }
 
 /// The progress of each task of one version of a job, by names such as `group.task`.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct JobStages(BTreeMap<String, TaskProgress>);
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct JobStages(BTreeMap<String, TaskProgress>);
 
 impl JobStages {
-    /// The tasks of a rejected file are unknown, so one without a name stands for all.
-    pub(crate) fn rejected() -> Self {
-        let progress = TaskProgress {
-            stage: TaskStage::Rejected,
-            has_stopped: true,
-        };
-        Self([(String::new(), progress)].into())
-    }
-
     /// Adds one instance of a task. The instance that has got furthest counts.
     pub(crate) fn record(&mut self, task: String, progress: TaskProgress) {
         let known = self.0.entry(task).or_insert(progress);

@@ -8,13 +8,13 @@ use rehearse_nomad::spec::Role;
 use super::JobKind;
 use super::replacement::{Impact, Replacement, SAMPLE_JOB, SAMPLE_JOB_V2, is_sample_load, submits};
 use crate::fault::Fault;
-use crate::job::{JobTestMode, JobsAtStart, ScenarioJob, ScenarioJobs};
+use crate::job::{JobsAtStart, ScenarioJob, ScenarioJobs};
 use crate::pick::AgentSelector;
 use crate::probe::{AnswersProbe, Condition, OwnJobProbe};
-use crate::scenario::{JOB_RESTART, JOB_START, JOB_TEMPLATE, Scenario};
+use crate::scenario::{JOB_RESTART, JOB_START, JOB_STOP, JOB_TEMPLATE, Scenario};
 use crate::step::{
-    Check, CheckPhase, Dispatch, Disturbance, Expect, Heal, Hold, Launch, Parallel, PoststopCheck,
-    Start, Step, StopAll, When, all_steps,
+    Check, CheckPhase, Dispatch, Disturbance, Expect, Heal, Hold, Launch, Parallel, Start, Step,
+    StopAll, StopAllocations, When, all_steps,
 };
 use crate::workload::Workload;
 use crate::workload::load::AllowedRequestLoss;
@@ -57,7 +57,11 @@ pub(super) fn steps(
     let loss = loss_by_faults(all);
     let mut replacement = Replacement::new(scenario_jobs, loss.max(AllowedRequestLoss::NoGap));
     let disturbances = disturbances(scenario_jobs, scenario);
-    replacement.impact = impact(action, disturbances.is_some());
+    replacement.impact = match &disturbances {
+        Some(_) if scenario.name == JOB_STOP => Impact::Stop,
+        Some(_) => Impact::Tasks,
+        None => impact(action),
+    };
     let is_running = scenario_jobs.at_start == JobsAtStart::Running;
     let mut steps = Vec::new();
     if !is_running {
@@ -95,7 +99,7 @@ pub(super) fn steps(
     steps.extend(replacement.steps(action));
     steps.extend(disturbances.map(|steps| Step::Parallel(Parallel { steps })));
     steps.extend(missing_heals(all).filter(|_| is_tested));
-    if replacement.impact != Impact::Tasks {
+    if !matches!(replacement.impact, Impact::Stop | Impact::Tasks) {
         steps.extend(wait_for_templates(scenario_jobs));
     }
     if is_tested {
@@ -106,28 +110,6 @@ pub(super) fn steps(
         steps.push(Step::StopAll(StopAll));
     }
     steps.extend(replacement.steps(judgement));
-    let stops = run_poststop_tasks(scenario_jobs);
-    if replacement.impact == Impact::Rollout && !stops.is_empty() {
-        steps.push(Step::Parallel(Parallel { steps: stops }));
-        steps.extend(replacement.all_answer(STARTS_WITHIN));
-    }
-    steps
-}
-
-/// A rollout has run only the `poststop` tasks of the old version. Returns the steps that run those of the new one.
-fn run_poststop_tasks(scenario_jobs: &ScenarioJobs) -> Vec<Step> {
-    let mut steps = Vec::new();
-    for job in scenario_jobs.updated() {
-        let stopped_groups = job.groups_with_poststop();
-        if scenario_jobs.mode == JobTestMode::App && !stopped_groups.is_empty() {
-            let stop = PoststopCheck {
-                job: job.id.clone(),
-                groups: stopped_groups,
-                within: 2 * STARTS_WITHIN + job.replacement_time,
-            };
-            steps.push(Step::Poststop(stop));
-        }
-    }
     steps
 }
 
@@ -139,10 +121,8 @@ fn wait_for_templates(scenario_jobs: &ScenarioJobs) -> Option<Step> {
     Some(Step::Hold(Hold { lasting }))
 }
 
-fn impact(action: &[Step], disturbs_tasks: bool) -> Impact {
-    if disturbs_tasks {
-        Impact::Tasks
-    } else if loss_by_faults(action) > AllowedRequestLoss::Nothing {
+fn impact(action: &[Step]) -> Impact {
+    if loss_by_faults(action) > AllowedRequestLoss::Nothing {
         Impact::Clients
     } else if all_steps(action)
         .any(|step| submits(step, SAMPLE_JOB_V2) || submits(step, SAMPLE_JOB))
@@ -153,13 +133,13 @@ fn impact(action: &[Step], disturbs_tasks: bool) -> Impact {
     }
 }
 
-/// Returns the steps of the two scenarios whose scripts only start the jobs. One of the user may have their names.
+/// Returns the steps of the scenarios whose scripts only start the jobs. One of the user may have their names.
 pub(super) fn disturbances(scenario_jobs: &ScenarioJobs, scenario: &Scenario) -> Option<Vec<Step>> {
     let only_starts = scenario.steps.iter().all(|step| {
         let waits_for_job = step.awaited().is_some_and(|that| that.job().is_some());
         waits_for_job || submits(step, SAMPLE_JOB)
     });
-    if !only_starts || ![JOB_RESTART, JOB_TEMPLATE].contains(&scenario.name.as_str()) {
+    if !only_starts || ![JOB_STOP, JOB_RESTART, JOB_TEMPLATE].contains(&scenario.name.as_str()) {
         return None;
     }
     let mut steps = Vec::new();
@@ -168,18 +148,29 @@ pub(super) fn disturbances(scenario_jobs: &ScenarioJobs, scenario: &Scenario) ->
         .filter(|job| scenario_jobs.is_aimed_at(job))
     {
         let (groups, templates) = match scenario.name.as_str() {
+            JOB_STOP => (job.groups_to_stop(scenario_jobs.stopped_groups), Vec::new()),
             JOB_RESTART => (job.single_groups().map(str::to_owned).collect(), Vec::new()),
             _ => (Vec::new(), job.template_changes.clone()),
         };
-        if !groups.is_empty() || !templates.is_empty() {
-            let (job, within) = (job.id.clone(), 2 * STARTS_WITHIN + job.replacement_time);
-            steps.push(Step::Disturb(Disturbance {
+        if groups.is_empty() && templates.is_empty() {
+            continue;
+        }
+
+        let within = 2 * STARTS_WITHIN + job.replacement_time;
+        let job = job.id.clone();
+        steps.push(match scenario.name.as_str() {
+            JOB_STOP => Step::StopAllocations(StopAllocations {
+                job,
+                groups,
+                within,
+            }),
+            _ => Step::Disturb(Disturbance {
                 job,
                 groups,
                 templates,
                 within,
-            }));
-        }
+            }),
+        });
     }
     Some(steps)
 }

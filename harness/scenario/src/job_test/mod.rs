@@ -2,7 +2,7 @@
 //! `diagnosis` explains their failures, and [`report`] has the result of each job for `rehearse job test`.
 //!
 //! `JobTestMode` tells `job test` from `run app`. `diagnosis/untested.rs` decides which failures a substitute could
-//! explain. `report/comparison.rs` compares two versions by the stages that `diagnosis/stages.rs` finds, and
+//! explain. `diagnosis/accepted.rs` decides what an entry of `--accept` covers, and
 //! `report/outcome.rs` holds the one result that all outputs read. `step/dropped.rs` lets one job fail alone.
 //!
 //! A new cause needs a case in `harness/tests/docker/applications/mistakes.rs`, and its rule in `rules.rs` beside it.

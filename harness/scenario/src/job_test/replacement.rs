@@ -10,7 +10,7 @@ use super::additions::{expect, side_by_side};
 use super::as_word;
 use crate::job::adapt::json::{count, field_texts};
 use crate::job::http_check::PortCheck;
-use crate::job::{ScenarioJob, ScenarioJobs, ServiceEndpoint};
+use crate::job::{ScenarioJob, ScenarioJobs, ServiceEndpoint, StoppedGroups};
 use crate::pick::AgentSelector;
 use crate::probe::{
     Condition, ConsulServicesProbe, DeploymentProbe, OwnJobProbe, SameAllocationsProbe,
@@ -72,14 +72,16 @@ pub(super) fn is_sample_load(step: &Step) -> bool {
 /// How long a program may take to open a port that has no check. The user's own test may need the port.
 const GRACE: Duration = Duration::from_secs(15);
 const GRACE_WITH_CHECK: Duration = Duration::from_secs(60);
-/// In `app`, the health checks share the scenario's rate, down to this many per second.
-const LOW_RATE: u32 = 5;
+/// The fewest requests per second that each instance gets while one is stopped. Otherwise none might reach that one.
+const RATE_FOR_STOP: usize = 5;
 
 /// What a scenario does to the instances of jobs.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Impact {
     None,
     Rollout,
+    /// It stops one allocation of some groups.
+    Stop,
     /// It restarts or signals their tasks.
     Tasks,
     /// It drains their clients, or injects faults there.
@@ -383,8 +385,41 @@ impl<'a> Replacement<'a> {
                 self.updates(job)
                     && (is_scaled_to_zero || job.runs_alone(group) && !job.has_canary(group))
             }
+            Impact::Stop => match self.scenario_jobs.stopped_groups {
+                StoppedGroups::Redundant => self.stops_alone(job).iter().any(|own| own == group),
+                StoppedGroups::All | StoppedGroups::Single => !self.stops_alone(job).is_empty(),
+            },
             Impact::Tasks => self.scenario_jobs.is_aimed_at(job),
             Impact::Clients => job.is_single(group),
+        }
+    }
+
+    /// Returns the groups of a job whose only instance the scenario stops.
+    fn stops_alone(&self, job: &ScenarioJob) -> Vec<String> {
+        if self.impact != Impact::Stop || !self.scenario_jobs.is_aimed_at(job) {
+            return Vec::new();
+        }
+        let mut groups = job.groups_to_stop(self.scenario_jobs.stopped_groups);
+        groups.retain(|group| job.runs_alone(group));
+        groups
+    }
+
+    /// In a deployment, a canary takes over from such an instance. So it must answer for as long as it gets requests.
+    fn stops_alone_despite_canary(&self, to: &ServiceEndpoint) -> bool {
+        self.jobs.iter().any(|job| {
+            job.id == to.service.job
+                && job.has_canary(&to.group)
+                && self.stops_alone(job) == [to.group.as_str()]
+        })
+    }
+
+    fn rate_for(&self, to: &ServiceEndpoint, rate: u32) -> u32 {
+        match self.jobs.iter().find(|job| job.id == to.service.job) {
+            Some(job) if self.impact == Impact::Stop => {
+                let least = RATE_FOR_STOP.saturating_mul(count(job.last().group(&to.group)));
+                rate.max(u32::try_from(least).unwrap_or(rate))
+            }
+            _ => rate,
         }
     }
 
@@ -414,7 +449,7 @@ impl<'a> Replacement<'a> {
                     scenario_jobs.is_aimed_at(job) && job.single_groups().next().is_some()
                 }
                 Impact::Tasks => scenario_jobs.is_aimed_at(job),
-                Impact::None | Impact::Rollout => {
+                Impact::None | Impact::Rollout | Impact::Stop => {
                     let mut groups = field_texts(&job.first.job, "TaskGroups", "Name");
                     groups.any(|group| self.pauses(job, group))
                 }
@@ -497,7 +532,7 @@ impl<'a> Replacement<'a> {
     /// health checks.
     pub(super) fn loads(
         &mut self,
-        mut rate: u32,
+        rate: u32,
         loss: AllowedRequestLoss,
         of_script: Option<&PortCheck>,
     ) -> Vec<Step> {
@@ -513,10 +548,6 @@ impl<'a> Replacement<'a> {
         }
         if asked.is_empty() {
             asked.extend(self.checked_endpoints().into_iter().map(|to| (to, None)));
-            if scenario_jobs.mode.is_app() {
-                rate = (rate / u32::try_from(asked.len()).unwrap_or(rate).max(1))
-                    .max(LOW_RATE.min(rate));
-            }
         }
         let mut unlimited = Vec::new();
         let mut labels: Vec<String> = Vec::new();
@@ -529,17 +560,14 @@ impl<'a> Replacement<'a> {
                 .find(|label| !labels.contains(label))
                 .unwrap_or_default();
             labels.push(label.clone());
-            let may_pause = self.may_pause(endpoint, question.is_none());
+            let may_lack_instance = self.stops_alone_despite_canary(endpoint);
+            let may_pause = !may_lack_instance && self.may_pause(endpoint, question.is_none());
             let loss = if may_pause {
                 AllowedRequestLoss::Any
             } else {
                 loss
             };
-            let is_sparse = scenario_jobs.mode.is_app()
-                && question.is_none()
-                && rate <= LOW_RATE
-                && (may_pause || self.impact == Impact::None);
-            let rate = if is_sparse { load::SPARSE_RATE } else { rate };
+            let rate = self.rate_for(endpoint, rate);
             // A port that is not asked has no measurements. If it is asked, its load sets the limit.
             if may_pause || endpoint.is_optional && question.is_none() {
                 unlimited.push(format!("{label}requests_lost"));
@@ -548,6 +576,7 @@ impl<'a> Replacement<'a> {
                 HttpLoad::of_user(to, question.clone(), label.clone(), rate, loss)
             };
             let mut first = load(&self.current(endpoint));
+            first.may_lack_instance = may_lack_instance;
             first.next = scenario_jobs
                 .next_of(endpoint)
                 .map(|to| Box::new(load(&to)));

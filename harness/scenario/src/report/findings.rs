@@ -4,6 +4,7 @@ use rehearse_nomad::finding::{self, RunFinding, RunFindingKind};
 
 use super::{Report, StepReport, Verdict};
 use crate::accept::{self, Acceptance, ConcernKind, Criteria};
+use crate::job::OldVersionUse;
 
 impl Report {
     /// Returns its findings of one kind.
@@ -122,8 +123,28 @@ impl Report {
     }
 
     /// Returns whether it is the first run of `job test` or `app`.
-    pub(crate) fn starts_jobs(&self) -> bool {
+    pub fn starts_jobs(&self) -> bool {
         self.scenario == crate::scenario::JOB_START && !self.not_run && !self.jobs().is_empty()
+    }
+
+    /// Returns the jobs whose versions from before the change of `--since` cannot be rolled out from. The change may be
+    /// the one that mends them, so the run has removed all jobs, and must be repeated with the new versions of these.
+    pub fn old_versions_to_replace(&self) -> Vec<&str> {
+        let mut jobs = Vec::new();
+        for (job, observed) in &self.observed {
+            let has_failed = self.cause_in(job).is_some() || self.has_abandoned(job);
+            let is_replaced = match observed.old_version {
+                None => false,
+                Some(OldVersionUse::Comparison) => true,
+                Some(OldVersionUse::Rollout) => {
+                    has_failed && (self.starts_jobs() || observed.has_old_version_crashed)
+                }
+            };
+            if is_replaced {
+                jobs.push(job.as_str());
+            }
+        }
+        jobs
     }
 
     /// Returns why a job has not passed, if the run has found that in the job itself.

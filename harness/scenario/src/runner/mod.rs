@@ -177,7 +177,8 @@ async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest)
     if let Some(scenario_jobs) = scenario_jobs {
         scenario_jobs.add_plain_measures(scenario, &mut report.measures);
     }
-    let keeps_jobs = request.keeps_jobs || request.keep && report.verdict != Verdict::Passed;
+    let keeps_jobs = (request.keeps_jobs || request.keep && report.verdict != Verdict::Passed)
+        && report.old_versions_to_replace().is_empty();
     clean_up(&request, &context, keeps_jobs, before, &mut report).await;
     if let Some(journal) = journal {
         // On a live cluster, `heal` must still be able to bring back a job that was replaced.
@@ -243,7 +244,7 @@ async fn judge(
             &seen.allocations,
         ));
     }
-    report.observed = seen.observed(failed);
+    report.observed = seen.observed();
     let has_failure = matches!(steps, StepsResult::Failed { .. }) || !seen.dropped.is_empty();
     let mut obstacle = None;
     if has_failure && !context.target.has_snapshot() {

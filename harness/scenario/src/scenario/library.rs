@@ -97,13 +97,15 @@ const SCRIPTS: &[(&str, &str)] = embedded!["scenarios", ".scenario.hcl":
 pub const APP: &str = "app";
 pub const JOB_START: &str = "job-start";
 pub const JOB_ROLLOUT: &str = "job-rollout";
+pub const JOB_STOP: &str = "job-stop";
 pub const JOB_RESTART: &str = "job-restart";
 pub const JOB_TEMPLATE: &str = "job-template";
 pub const LEADER_FAILOVER: &str = "leader-failover";
 /// What tests an application, in this order.
-pub const APP_SCENARIOS: [&str; 7] = [
+pub const APP_SCENARIOS: [&str; 8] = [
     JOB_START,
     JOB_ROLLOUT,
+    JOB_STOP,
     JOB_RESTART,
     JOB_TEMPLATE,
     "node-drain",
@@ -111,8 +113,7 @@ pub const APP_SCENARIOS: [&str; 7] = [
     LEADER_FAILOVER,
 ];
 /// Without the user's jobs, they show nothing that the others do not.
-const APP_SCRIPTS: &[(&str, &str)] =
-    embedded!["scenarios/app", ".scenario.hcl": "job-start", "job-restart", "job-template",];
+const APP_SCRIPTS: &[(&str, &str)] = embedded!["scenarios/app", ".scenario.hcl": "job-start", "job-stop", "job-restart", "job-template",];
 
 pub(super) fn is_built_in_name(name: &str) -> bool {
     SCRIPTS

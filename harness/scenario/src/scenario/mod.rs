@@ -33,9 +33,9 @@ pub use format::format;
 pub use incident::RealIncident;
 pub(crate) use job_file::job_id;
 pub use library::{
-    APP, APP_SCENARIOS, JOB_RESTART, JOB_ROLLOUT, JOB_START, JOB_TEMPLATE, LEADER_FAILOVER,
-    LibraryError, ScenarioSource, built_in, built_in_scripts, chosen, is_built_in_job, left_out,
-    script_names, scripts, valid,
+    APP, APP_SCENARIOS, JOB_RESTART, JOB_ROLLOUT, JOB_START, JOB_STOP, JOB_TEMPLATE,
+    LEADER_FAILOVER, LibraryError, ScenarioSource, built_in, built_in_scripts, chosen,
+    is_built_in_job, left_out, script_names, scripts, valid,
 };
 pub use problem::{ScenarioProblem, ScriptError};
 pub use script::{ParsedScript, read};

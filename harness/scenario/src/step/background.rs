@@ -127,7 +127,7 @@ impl Action for WatchRollout {
         let Self { job, prefix } = self;
         let what = Workload::Rollout { job: job.clone() };
         let mut own_jobs = context.inputs.own_jobs();
-        let is_changed = own_jobs.any(|own| own.id == *job && own.is_changed);
+        let is_changed = own_jobs.any(|own| own.id == *job && own.old_version.is_some());
         let running =
             RunningWorkload::start(&what, workload_context(context), |context, not_ready| {
                 tokio::spawn(rollout::run(
@@ -154,6 +154,7 @@ fn workload_context(scene: &StepContext<'_>) -> WorkloadContext {
     context.ledger = scene.ledger.clone();
     context.losses = scene.losses.clone();
     context.criteria = scene.inputs.criteria.clone();
+    context.stops_old_version = scene.inputs.own_jobs().any(|job| job.old_version.is_some());
     context
 }
 

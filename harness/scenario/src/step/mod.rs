@@ -52,7 +52,6 @@ mod output_marks;
 mod panic;
 mod parallel;
 mod play;
-mod poststop;
 mod promote;
 mod readdress;
 mod reasons;
@@ -71,6 +70,7 @@ mod signal;
 mod skip_time;
 pub(crate) mod slowdown;
 mod snapshot;
+mod stop_allocations;
 mod stop_job;
 mod submit;
 pub(crate) mod submitted;
@@ -117,13 +117,13 @@ pub(crate) use output_marks::OutputMark;
 pub(crate) use panic::has_panicked_natively;
 pub use parallel::Parallel;
 pub use play::StepPosition;
-pub(crate) use poststop::PoststopCheck;
 pub use promote::PromoteWhenHealthy;
 pub use region::InRegion;
 pub(crate) use region::measure_in;
 pub use restart::Restart;
 pub(crate) use saved::placeholder;
 pub use secret::Secret;
+pub(crate) use stop_allocations::StopAllocations;
 pub use submit::{Register, Submit};
 pub use syntax::{ArgumentDependency, BlockLabel, BlockLabelKind, ParsedStepBlock, StepSyntax};
 pub use upgrade::Upgrade;
@@ -199,7 +199,7 @@ steps! {
     PromoteWhenHealthy(promote::PromoteWhenHealthy),
     WatchRollout(background::WatchRollout),
     Disturb(disturb::Disturbance),
-    Poststop(poststop::PoststopCheck),
+    StopAllocations(stop_allocations::StopAllocations),
 }
 
 /// Returns the steps in their order, including those inside others.

@@ -27,7 +27,7 @@ const ANSWER_WITHIN: Duration = Duration::from_millis(500);
 
 /// For how long a service of the user still gets requests after Nomad has begun to stop it. No proxy learns of that at
 /// once, and most need longer.
-const PROXY_DELAY: Duration = Duration::from_secs(1);
+pub(crate) const PROXY_DELAY: Duration = Duration::from_secs(1);
 
 /// How long a task may need to open its port after Nomad reports it as running. After that, it gets requests anyway.
 const LISTENS_WITHIN: Duration = Duration::from_secs(2);
@@ -192,18 +192,12 @@ impl<'l> Instances<'l> {
         ready_ms
     }
 
-    fn interval(&self) -> Duration {
-        // Few health checks need no exact list, and many jobs would keep the servers busy.
-        let is_sparse = self.load.is_check && self.load.rate <= super::load::SPARSE_RATE;
-        if is_sparse { 5 * INTERVAL } else { INTERVAL }
-    }
-
     /// Updates the list forever. No part waits for another.
     pub(super) async fn keep_updated(&self) {
         let list = async {
             loop {
                 self.read_list().await;
-                poll::rest(self.interval()).await;
+                poll::rest(INTERVAL).await;
             }
         };
         let add = async {
@@ -215,7 +209,7 @@ impl<'l> Instances<'l> {
         let check = async {
             loop {
                 self.check_new().await;
-                poll::rest(self.interval()).await;
+                poll::rest(INTERVAL).await;
             }
         };
         let ((), (), ()) = tokio::join!(list, add, check);

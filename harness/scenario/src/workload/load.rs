@@ -24,9 +24,6 @@ use crate::probe::{own_services, service};
 /// How long to wait for a static port to accept a connection before the next instance is tried.
 pub(super) const CONNECT_WITHIN: Duration = Duration::from_millis(500);
 
-/// Health checks per second that are enough to measure a pause.
-pub(crate) const SPARSE_RATE: u32 = 2;
-
 /// The syntax in scripts.
 pub(super) const WORD: Keyword<Workload> = Keyword {
     name: "load",
@@ -156,6 +153,9 @@ pub struct HttpLoad {
     pub(crate) rate: u32,
     pub(crate) question: PortCheck,
     pub(crate) loss: AllowedRequestLoss,
+    /// Whether the run stops the only instance. No request is then due until there is another one.
+    #[serde(skip)]
+    pub(crate) may_lack_instance: bool,
     /// The service, if it is one of the user's.
     pub(super) endpoint: Option<ServiceEndpoint>,
     /// Whether it only repeats the service's health check.
@@ -177,6 +177,7 @@ impl HttpLoad {
             rate,
             question: PortCheck::Sample,
             loss: AllowedRequestLoss::of(tolerant),
+            may_lack_instance: false,
             endpoint: None,
             is_check: false,
             prefix: String::new(),
@@ -302,6 +303,9 @@ async fn send(
         let mut routable = instances.routable();
         let listed = instances.last_read();
         if routable.is_empty() {
+            if load.may_lack_instance {
+                continue;
+            }
             if instances.awaits_address() {
                 log.unsent_for_api += 1;
             } else {

@@ -371,8 +371,8 @@ fn describe_lost(
     Some(text)
 }
 
-/// Returns whether the run goes on despite a breach. For a service of the user, its cause decides later which entry
-/// must accept it.
+/// Returns whether the run goes on despite a breach. For a service of the user, its cause decides later whether it
+/// counts, and which entry must accept it.
 fn leave_to_entries(
     context: &WorkloadContext,
     load: &HttpLoad,
@@ -381,7 +381,7 @@ fn leave_to_entries(
 ) -> bool {
     let losses = &context.losses;
     let is_left = if load.endpoint.is_some() {
-        context.criteria.may_accept_failed_requests()
+        context.stops_old_version || context.criteria.may_accept_failed_requests()
     } else {
         let errors = failed.iter().filter_map(|request| request.error.as_ref());
         let entry = load.loss.concern(errors).of(&load.job);

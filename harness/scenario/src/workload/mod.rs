@@ -35,6 +35,7 @@ use crate::grammar::Keyword;
 use crate::job::{OwnService, ServiceEndpoint};
 use crate::step::ActiveFaults;
 
+pub(crate) use instances::PROXY_DELAY;
 pub use load::HttpLoad;
 pub(crate) use load_result::{FailedRequest, LoadResults, ServiceLoadResult};
 pub use route::load_balancer;
@@ -173,6 +174,8 @@ pub(crate) struct WorkloadContext {
     /// Gets the requests to the user's services that have failed.
     pub(crate) losses: LoadResults,
     pub(crate) criteria: Criteria,
+    /// Whether the run replaces a version from before the change of `--since`, which may lose requests when it stops.
+    pub(crate) stops_old_version: bool,
     /// What the steps have done to the agents.
     pub(crate) ledger: ActiveFaults,
     stop: watch::Sender<Option<StopReason>>,
@@ -197,6 +200,7 @@ impl WorkloadContext {
             run: String::new(),
             losses: LoadResults::default(),
             criteria: Criteria::default(),
+            stops_old_version: false,
             ledger: ActiveFaults::default(),
             stop: watch::Sender::new(None),
         }

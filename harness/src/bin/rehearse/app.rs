@@ -5,12 +5,12 @@ use std::process::ExitCode;
 
 use nomad_harness::failure::Failure;
 use nomad_harness::job_test::JobsUnderTest;
-use nomad_harness::runs::{self, Reporter, RunOptions, ScenarioRun};
+use nomad_harness::runs::Reporter;
 use rehearse_nomad::escape;
 
 use crate::context::Context;
 use crate::print::output;
-use crate::print::terminal::TerminalPrinter;
+use crate::print::terminal::{self, TerminalPrinter};
 
 /// How many other changed files are named.
 const NAMED_MAX: usize = 10;
@@ -36,7 +36,23 @@ pub fn show_changes(watched: &JobsUnderTest) {
 }
 
 /// Ends a command for which `--since` has left no job to run.
-pub fn finish_without_run(watched: &JobsUnderTest, reports: &Path, context: &Context) -> ExitCode {
+pub fn finish_without_run(
+    watched: &JobsUnderTest,
+    reports: &Path,
+    context: &Context,
+) -> Result<ExitCode, Failure> {
+    if !watched.unfollowed().is_empty() {
+        let jobs = watched.outcomes(context.criteria());
+        let reporter = Reporter::for_jobs(
+            jobs,
+            reports,
+            &[],
+            context.secrets(),
+            TerminalPrinter::DETAILED,
+        );
+        return terminal::finish(reporter, Ok(Vec::new()), context);
+    }
+
     // Later steps of a CI job expect the files.
     Reporter::open(reports, &[], context.secrets(), TerminalPrinter::DETAILED);
     let why = if watched.has_changes_without_run() {
@@ -52,25 +68,5 @@ pub fn finish_without_run(watched: &JobsUnderTest, reports: &Path, context: &Con
             output::line(&format!("{why}, so there is nothing to rehearse"))
         }
     }
-    ExitCode::SUCCESS
-}
-
-/// Runs all scenarios. With `--since`, the jobs that have not passed are then compared with their old versions.
-pub async fn run_and_compare(
-    options: &RunOptions<'_>,
-    runs: Vec<ScenarioRun>,
-    terminal: TerminalPrinter,
-) -> Result<Vec<String>, Failure> {
-    let planned = options
-        .watched
-        .filter(|watched| watched.has_since())
-        .map(|_| runs.clone());
-    let not_run = runs::run_all(options, runs).await?;
-    if let Some(planned) = planned {
-        Box::pin(nomad_harness::job_test::compare_with_before(
-            options, &planned, terminal,
-        ))
-        .await;
-    }
-    Ok(not_run)
+    Ok(ExitCode::SUCCESS)
 }

@@ -79,6 +79,7 @@ impl Context {
         let entries = texts.filter_map(|text| text.parse().ok());
         Criteria {
             accepted: Vec::from_iter(BTreeSet::from_iter(entries)),
+            added: Vec::new(),
             is_strict: self.invocation.has("strict"),
             requires_requests: self.invocation.has("require-requests"),
         }

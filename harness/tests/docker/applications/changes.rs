@@ -1,14 +1,16 @@
-//! `job test --since` judges the lines that have changed.
+//! `job test --since` runs the deployment that a merge will cause.
 
 use super::assert_line;
 use super::folders::{NO_RESTART, add};
-use super::mistakes::{ARGS, Change, MORE, SINGLE};
+use super::mistakes::{ARGS, Change, HASTY, MORE, SINGLE};
 use super::results::{SIMULATED, UPDATE, commit, job_test, template};
 use crate::Sandbox;
 use crate::needs::find;
 
 crate::tests! {
-    a_changed_line_is_tested_only_if_it_has_run: [Agents],
+    only_the_new_version_is_judged_by_how_it_stops: [Agents],
+    on_nomad_itself_only_the_new_version_is_judged_by_how_it_stops: [Docker, Nomad, Nightly],
+    each_changed_job_gets_the_runs_that_its_change_needs: [Agents],
     a_check_that_keeps_failing_is_named_before_its_deadline: [Agents],
     nomad_itself_runs_poststop_tasks_and_dispatches_only_in_a_closed_network: [Docker, Nomad, Nightly],
 }
@@ -31,32 +33,80 @@ fn task(name: &str, program: &str, script: &str, more: &str) -> String {
     )
 }
 
-async fn a_changed_line_is_tested_only_if_it_has_run() {
+async fn only_the_new_version_is_judged_by_how_it_stops() {
+    judge_stops(&Sandbox::without_docker().await, &SIMULATED).await;
+}
+
+async fn on_nomad_itself_only_the_new_version_is_judged_by_how_it_stops() {
+    let binary = format!("--nomad-binary={}", find::nomad().unwrap().display());
+    judge_stops(&Sandbox::new().await, &["--engine=binary", &binary]).await;
+}
+
+async fn judge_stops(sandbox: &Sandbox, engine: &[&str]) {
+    let canary = ("update {", "update {\n canary = 1\n auto_promote = true");
+    #[rustfmt::skip]
+    let jobs: [(&str, Version<'_>, Version<'_>); 4] = [
+        ("breaks", &[], &[HASTY]),
+        ("canary", &[SINGLE, canary], &[SINGLE, canary, HASTY]),
+        ("known", &[HASTY], &[HASTY, CHANGED]),
+        ("mends", &[HASTY], &[]),
+    ];
+    for (name, old, _) in jobs {
+        add(sandbox, name, old);
+    }
+    commit(sandbox);
+    for (name, _, new) in jobs {
+        add(sandbox, name, new);
+    }
+
+    let options = [
+        "--since=HEAD",
+        "--accept=known:lost-requests",
+        "--var=requests=100",
+        "--verbose",
+    ];
+    let (code, text) = job_test(sandbox, &[engine, &options].concat()).await;
+    assert_eq!(code, 30, "{text}");
+    for line in [
+        &[
+            "failed: ",
+            "`breaks.g[",
+            "add `shutdown_delay",
+            "(jobs/breaks.nomad:5)",
+        ][..],
+        &["failed: ", "`canary.g[0]`", "add `shutdown_delay"],
+        &["accepted: `known:lost-requests`"],
+        &["mends ", "passed", "start, rollout, stop"],
+        &["warning: the old version of `mends.g` loses requests when it stops"],
+        &["\"breaks:lost-requests\","],
+        &["jobs: 2 passed, 2 failed, 0 not tested"],
+    ] {
+        assert_line(&text, line);
+    }
+    assert!(!text.contains("HEAD:jobs"), "{text}");
+}
+
+async fn each_changed_job_gets_the_runs_that_its_change_needs() {
     let sandbox = Sandbox::without_docker().await;
     // The first stand-in would get the ports of the group.
     let last = "lifecycle {\n hook = \"poststart\"\n }";
-    let stand_in = |script| task("side", "/no/such/program", script, last);
-    let (old_side, new_side) = (stand_in("a"), stand_in("b"));
+    let stand_in = task("side", "/no/such/program", "a", last);
+    let beside = ("task \"t\" {", stand_in.as_str());
     let reads = |key: &str| {
-        template(&format!(
-            "{{{{ with nomadVar `nomad/jobs/key` }}}}{{{{ .{key} }}}}{{{{ end }}}}"
-        ))
+        let data = format!("{{{{ with nomadVar `nomad/jobs/key` }}}}{{{{ .{key} }}}}{{{{ end }}}}");
+        template(&data).replace("change_mode = \"noop\"", "splay = \"0s\"")
     };
     let (old_key, new_key) = (reads("password"), reads("pasword"));
-    let beside = ("task \"t\" {", old_side.as_str());
+    let keeps_key = format!("{old_key}\n env {{ A = 1 }}");
     let late = |script| task("migrate", "bash", script, last);
     let (old_late, new_late) = (late("true"), late("sleep 900; exit 4"));
-    let rejected = ("update {", "colour = \"red\"\n update {");
-    let uses = template("{{ nomadService `beside` }}");
     #[rustfmt::skip]
-    let jobs: [(&str, Version<'_>, Version<'_>); 9] = [
+    let jobs: [(&str, Version<'_>, Version<'_>); 7] = [
         ("late", &[SINGLE, (beside.0, &old_late)], &[SINGLE, (beside.0, &new_late)]),
-        ("invalid", &[rejected, (MORE, &uses)], &[rejected, (MORE, &uses)]),
         ("beside", &[SINGLE, beside], &[SINGLE, beside, CHANGED]),
-        ("replaced", &[SINGLE, beside], &[SINGLE, (beside.0, &new_side)]),
         ("added", &[SINGLE], &[SINGLE, FOREIGN]),
-        ("removed", &[SINGLE, FOREIGN], &[SINGLE]),
         ("key", &[SINGLE, (MORE, &old_key)], &[SINGLE, (MORE, &new_key)]),
+        ("same-key", &[SINGLE, (MORE, &old_key)], &[SINGLE, (MORE, &keeps_key)]),
         ("up", &[ZERO], &[SINGLE]),
         ("down", &[], &[ZERO]),
     ];
@@ -67,31 +117,28 @@ async fn a_changed_line_is_tested_only_if_it_has_run() {
     for (name, _, new) in jobs {
         add(&sandbox, name, new);
     }
-    let required = [&SIMULATED[..], &["--since=HEAD", "--fail-on=untested"]].concat();
-    let (code, text) = job_test(&sandbox, &required).await;
+
+    let (code, text) = job_test(&sandbox, &[&SIMULATED[..], &["--since=HEAD"]].concat()).await;
     assert_eq!(code, 31, "{text}");
     for line in [
-        &["not tested: the change to `added`, `replaced` did not run"][..],
+        &["not tested: `beside`"][..],
         &["::warning file=jobs/late.nomad", "its exit code is unknown"],
         &[
-            "::warning file=jobs/added.nomad,line=3::",
-            "did not run",
+            "::warning file=jobs/added.nomad",
+            "the change assumes",
             "--fact attr.kernel.name=windows",
-        ],
-        &[
-            "::warning file=jobs/replaced.nomad",
-            "`g.side.config.args`",
-            "--fact change=replaced:g.side@",
         ],
         &[
             "::warning file=jobs/key.nomad",
             "the change assumes that the Nomad variable",
         ],
-        &["jobs: 6 passed, 1 failed, 2 not tested"],
+        &["key ", "passed", "start, rollout, stop, template"],
+        &["same-key ", "passed", "start, rollout, stop  "],
+        &["down ", "passed", "start, rollout  "],
+        &["jobs: 6 passed, 0 failed, 1 not tested"],
     ] {
         assert_line(&text, line);
     }
-    assert_eq!(text.matches("::warning").count(), 4, "{text}");
 }
 
 async fn a_check_that_keeps_failing_is_named_before_its_deadline() {
@@ -196,7 +243,6 @@ async fn nomad_itself_runs_poststop_tasks_and_dispatches_only_in_a_closed_networ
 
     let open = [
         "--job-network=open",
-        "--fail-on=untested",
         "--skip-job=breaks",
         "--skip-job=mends",
     ];

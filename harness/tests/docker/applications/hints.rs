@@ -75,9 +75,9 @@ fn write_jobs(sandbox: &Sandbox, image: &str, host: &str) {
 /// Returns the options that a text suggests, as they are printed.
 fn suggestions(text: &str) -> BTreeSet<String> {
     let pattern = regex::Regex::new(r"(?:add|started with) `(--[^`]+)`").unwrap();
-    let found = pattern.captures_iter(text).map(|found| found[1].to_owned());
-    found
-        .filter(|option| !option.starts_with("--skip-job"))
+    pattern
+        .captures_iter(text)
+        .map(|found| found[1].to_owned())
         .collect()
 }
 
@@ -137,9 +137,7 @@ async fn each_suggested_option_removes_its_reason_on_nomad_itself() {
             .env("PATH", &path)
             .env_remove("REHEARSE_PULL");
         let (code, out, err) = sandbox.texts(command).await;
-        let (mut new, text) = (suggestions(&out), format!("{arguments:?}\n{out}{err}"));
-        // It leaves the reason as it is.
-        new.retain(|option| !option.starts_with("--accept "));
+        let (new, text) = (suggestions(&out), format!("{arguments:?}\n{out}{err}"));
         assert!(new.is_disjoint(&followed), "{new:?} after {text}");
         if new.is_empty() {
             assert_eq!(code, 0, "{text}");

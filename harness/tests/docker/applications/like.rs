@@ -10,7 +10,7 @@ use super::results::{SIMULATED, commit};
 use crate::Sandbox;
 
 crate::tests! {
-    a_job_that_no_real_node_takes_fails_unless_it_did_before: [Agents],
+    a_job_that_no_real_node_takes_fails_also_if_it_did_before: [Agents],
 }
 
 const IN_EU: Change = ("update {", "datacenters = [\"eu\"]\n  update {");
@@ -44,7 +44,7 @@ async fn test_change(sandbox: &Sandbox) -> (i32, String) {
     (code, out + &err)
 }
 
-async fn a_job_that_no_real_node_takes_fails_unless_it_did_before() {
+async fn a_job_that_no_real_node_takes_fails_also_if_it_did_before() {
     let sandbox = Sandbox::without_docker().await;
     write_inventory(&sandbox);
     let write_job = |resources: &str| {
@@ -72,6 +72,6 @@ async fn a_job_that_no_real_node_takes_fails_unless_it_did_before() {
     commit(&sandbox);
     write_job("memory = 1200");
     let (code, text) = test_change(&sandbox).await;
-    assert_eq!(code, 0, "{text}");
-    assert_line(&text, &["before the change: it stopped in the same way"]);
+    assert_eq!(code, 30, "{text}");
+    assert_line(&text, &["\"web:invalid\","]);
 }

@@ -28,7 +28,7 @@ pub const ARGS: &str = "[\"workload\"]";
 pub const MORE: &str = "# more";
 pub(super) const SPREAD: &str = "spread {\n      attribute = \"${node.unique.id}\"";
 const SLOW: Change = (ARGS, "[\"workload\", \"-start-delay\", \"2s\"]");
-const HASTY: Change = ("shutdown_delay = \"2s\"", "");
+pub const HASTY: Change = ("shutdown_delay = \"2s\"", "");
 pub const SINGLE: Change = ("count          = 2", "count = 1");
 pub const BASH: Change = ("/usr/local/bin/rehearse-agent", "bash");
 const RESTARTS: Change = (MORE, "restart {\n delay = \"1s\"\n attempts = 50\n }");

@@ -1,4 +1,4 @@
-//! `job test`: a job passes, fails, or is not tested, and a change is judged by what it makes worse.
+//! `job test`: a job passes, fails, or is not tested, also with `--since`.
 
 use super::assert_line;
 use super::folders::{NO_RESTART, add, write};
@@ -8,11 +8,13 @@ use crate::needs::find;
 
 crate::tests! {
     only_a_job_whose_programs_have_run_passes: [Agents],
-    only_what_a_change_makes_worse_counts: [Agents],
-    a_job_that_never_starts_here_fails_only_if_it_gets_less_far: [Agents],
+    an_old_defect_counts_until_it_is_accepted: [Agents],
+    an_accepted_job_fails_only_if_it_gets_less_far: [Agents],
     a_rejected_file_gets_its_result_without_a_cluster: [],
     only_a_substitute_that_the_old_version_lacked_excuses_a_change: [Agents],
     stand_ins_alone_are_only_started: [Agents],
+    only_a_new_entry_accepts_that_a_job_no_longer_starts: [Agents],
+    many_jobs_are_tested_in_batches: [Agents],
     an_old_version_that_crashes_after_its_check_does_not_fail_its_fix: [Agents, Nightly],
     a_distant_deadline_does_not_hold_up_the_other_jobs: [Agents, Nightly],
     processes_are_refused_if_the_network_must_be_closed: [Agents],
@@ -52,13 +54,20 @@ async fn on_nomad(sandbox: &Sandbox) -> (i32, String) {
 }
 
 pub(super) fn commit(sandbox: &Sandbox) {
-    let script =
-        "git init -q && git add jobs && git -c user.name=a -c user.email=a@b commit -qm jobs";
+    let script = "git init -q && git add jobs $(ls rehearse.hcl 2>/dev/null) && git -c user.name=a -c user.email=a@b commit -qm jobs";
     let mut shell = std::process::Command::new("sh");
     shell
         .args(["-c", script])
         .current_dir(sandbox.folder.path());
     assert!(shell.status().unwrap().success());
+}
+
+/// Saves the block that a result has printed.
+fn accept_findings(sandbox: &Sandbox, text: &str) {
+    let lines = text.lines().skip_while(|line| *line != "job {");
+    let block = Vec::from_iter(lines.take_while(|line| !line.is_empty()));
+    assert!(!block.is_empty(), "{text}");
+    std::fs::write(sandbox.folder.path().join("rehearse.hcl"), block.join("\n")).unwrap();
 }
 
 pub(super) fn template(data: &str) -> String {
@@ -83,17 +92,14 @@ async fn only_a_job_whose_programs_have_run_passes() {
     assert_eq!(code, 31, "{text}");
     for line in [
         &["good ", "passed", "start, rollout, restart"][..],
-        &[
-            "private ",
-            "not tested",
-            "start, rollout  ",
-            "with 1 stand-in",
-        ],
+        &["private ", "not tested", "start  ", "with 1 stand-in"],
         &["not tested: ", "`purge`", "only registered"],
         &["not tested: ", "`tls.g[0]` exited with 1", "bad file"],
         &["possible cause: ", "--nomad-var nomad/jobs/tls:KEY=VALUE"],
         &["::warning file=jobs/tls.nomad"],
-        &["--skip-job private --skip-job purge --skip-job tls"],
+        &["\"private:stand-in\","],
+        &["\"purge:unfinished\","],
+        &["\"tls:not-started\","],
         &["rerun: rehearse job test jobs "],
         &["jobs: 1 passed, 0 failed, 3 not tested"],
     ] {
@@ -112,7 +118,7 @@ async fn only_a_job_whose_programs_have_run_passes() {
     assert_line(&text, &["jobs: 1 passed, 0 failed, 0 not tested"]);
 }
 
-async fn only_what_a_change_makes_worse_counts() {
+async fn an_old_defect_counts_until_it_is_accepted() {
     let sandbox = Sandbox::without_docker().await;
     let upstream = template("{{ range nomadService \\\"backend\\\" }}real{{ end }}");
     // The simulated agent renews a template only while its task runs.
@@ -145,35 +151,48 @@ async fn only_what_a_change_makes_worse_counts() {
         &[&broken[..], &[("exit 7", "true; exit 7")]].concat(),
     );
     let (code, text) = job_test(&sandbox, &since).await;
+    assert_eq!(code, 30, "{text}");
+    assert!(text.starts_with("failed: `broken`"), "{text}");
+    assert_line(&text, &["::error file=jobs/broken.nomad", "exited with 7"]);
+
+    accept_findings(&sandbox, &text);
+    let (code, text) = job_test(&sandbox, &since).await;
     assert_eq!(code, 0, "{text}");
-    assert_line(&text, &["broken ", "failed", "no worse than before"]);
-    assert!(
-        text.starts_with("not tested: the change to `broken` did not run"),
-        "{text}"
-    );
-    assert_line(&text, &["::warning file=jobs/broken.nomad", "did not run"]);
+    assert!(text.starts_with("accepted: `broken`"), "{text}");
     assert!(
         !text.contains("::error") && !text.contains("front"),
         "{text}"
     );
+
+    // The entry must not keep the version that mends it from running.
+    add(&sandbox, "broken", &[SINGLE]);
+    let (code, text) = job_test(&sandbox, &since).await;
+    assert_eq!(code, 0, "{text}");
+    assert_line(&text, &["broken ", "passed", "stop"]);
 
     add(&sandbox, "broken", &broken);
     std::fs::remove_file(sandbox.folder.path().join("jobs/backend.nomad")).unwrap();
     let (code, text) = job_test(&sandbox, &since).await;
     assert_eq!(code, 30, "{text}");
     assert_line(&text, &["deleted: backend"]);
-    assert_line(&text, &["before the change: it got as far as `healthy`"]);
     assert_line(&text, &["::error file=jobs/front.nomad"]);
     assert_line(&text, &["jobs: 0 passed, 1 failed, 0 not tested"]);
 }
 
-async fn a_job_that_never_starts_here_fails_only_if_it_gets_less_far() {
+async fn an_accepted_job_fails_only_if_it_gets_less_far() {
     let sandbox = Sandbox::without_docker().await;
+    let once = ("spread {", "reschedule { attempts = 0 }\n spread {");
     let write_version = |ending: &str| {
-        let secret = "{{ with nomadVar `nomad/jobs/web` }}{{ .key }}{{ end }}";
-        let block = template(&format!("{secret}{ending}"));
-        let changes = [SINGLE, NO_RESTART, BASH, NEEDS_FILE, (MORE, &block)];
-        add(&sandbox, "web", &changes);
+        for (job, kind) in [
+            ("web", &[][..]),
+            ("batch", &[(UPDATE, "type = \"batch\""), once]),
+        ] {
+            let secret =
+                format!("{{{{ with nomadVar `nomad/jobs/{job}` }}}}{{{{ .key }}}}{{{{ end }}}}");
+            let block = template(&format!("{secret}{ending}"));
+            let changes = [SINGLE, NO_RESTART, BASH, NEEDS_FILE, (MORE, &block)];
+            add(&sandbox, job, &[&changes[..], kind].concat());
+        }
     };
     write_version("");
     commit(&sandbox);
@@ -181,22 +200,71 @@ async fn a_job_that_never_starts_here_fails_only_if_it_gets_less_far() {
 
     write_version(" debug");
     let (code, text) = job_test(&sandbox, &since).await;
-    assert_eq!(code, 0, "{text}");
-    assert_line(
-        &text,
-        &["web ", "no worse than before", "as far as `started`"],
-    );
+    assert_eq!(code, 31, "{text}");
+    assert_line(&text, &["web ", "not tested", "as far as `started`"]);
     assert_line(&text, &["possible cause: ", "--nomad-var nomad/jobs/web:"]);
-    assert!(!text.contains("--fact"), "{text}");
-    assert!(text.lines().count() <= 25, "{text}");
+
+    accept_findings(&sandbox, &text);
+    let (code, text) = job_test(&sandbox, &since).await;
+    assert_eq!(code, 0, "{text}");
+    assert_line(&text, &["jobs: 0 passed, 2 accepted"]);
 
     write_version("{{ parseJSON `no JSON` }}");
-    let strict = [&since[..], &["--fail-on=untested"]].concat();
-    let (code, text) = job_test(&sandbox, &strict).await;
+    let (code, text) = job_test(&sandbox, &since).await;
     assert_eq!(code, 30, "{text}");
     assert_line(&text, &["::error file=jobs/web.nomad,line="]);
     assert_line(&text, &["before the change: it got as far as `started`"]);
-    assert!(!text.contains("--fact"), "{text}");
+    assert_line(&text, &["jobs: 0 passed, 2 failed"]);
+    assert!(!text.contains("accept = ["), "{text}");
+}
+
+async fn only_a_new_entry_accepts_that_a_job_no_longer_starts() {
+    let sandbox = Sandbox::without_docker().await;
+    add(&sandbox, "web", &[SINGLE, NO_RESTART]);
+    commit(&sandbox);
+    let secret = template("{{ with nomadVar `nomad/jobs/web` }}{{ .key }}{{ end }}");
+    add(
+        &sandbox,
+        "web",
+        &[SINGLE, NO_RESTART, BASH, NEEDS_FILE, (MORE, &secret)],
+    );
+    let since = [&SIMULATED[..], &["--since=HEAD"]].concat();
+
+    let (code, text) = job_test(
+        &sandbox,
+        &[&since[..], &["--accept=web:not-started"]].concat(),
+    )
+    .await;
+    assert_eq!(code, 30, "{text}");
+    assert_line(&text, &["as far as `healthy`, so no entry accepts"]);
+
+    let settings = "accept = [\"web:not-started\"]";
+    std::fs::write(sandbox.folder.path().join("rehearse.hcl"), settings).unwrap();
+    let (code, text) = job_test(&sandbox, &since).await;
+    assert_eq!(code, 0, "{text}");
+}
+
+async fn many_jobs_are_tested_in_batches() {
+    let sandbox = Sandbox::without_docker().await;
+    // No machine has room for two of them.
+    let large = (MORE, "resources { memory = 1000000 }");
+    add(
+        &sandbox,
+        "broken",
+        &[
+            SINGLE,
+            large,
+            NO_RESTART,
+            BASH,
+            (ARGS, r#"["-c", "exit 7"]"#),
+        ],
+    );
+    add(&sandbox, "good", &[SINGLE, large]);
+    let (code, text) = job_test(&sandbox, &SIMULATED).await;
+    assert_eq!(code, 30, "{text}");
+    assert_line(&text, &["in 2 batches"]);
+    assert_line(&text, &["good ", "passed", "start, rollout, restart"]);
+    assert_line(&text, &["jobs: 1 passed, 1 failed, 0 not tested"]);
 }
 
 async fn a_rejected_file_gets_its_result_without_a_cluster() {
@@ -249,10 +317,8 @@ async fn only_a_substitute_that_the_old_version_lacked_excuses_a_change() {
     version("same", "{{ .user }}", NEEDS_FILE);
     let (code, text) = job_test(&sandbox, &[&SIMULATED[..], &["--since=HEAD"]].concat()).await;
     assert_eq!(code, 30, "{text}");
-    assert!(
-        text.starts_with("failed: `same`; the change to `more` did not run"),
-        "{text}"
-    );
+    assert!(text.starts_with("failed: `same`\n"), "{text}");
+    assert_line(&text, &["more ", "not tested"]);
     assert_line(&text, &["possible cause: ", "--nomad-var nomad/jobs/more:"]);
 }
 
@@ -266,11 +332,10 @@ async fn stand_ins_alone_are_only_started() {
 
     commit(&sandbox);
     add(&sandbox, "web", &[SINGLE, STAND_IN, ("workload", "two")]);
-    let required = [&SIMULATED[..], &["--since=HEAD", "--fail-on=untested"]].concat();
-    let (code, text) = job_test(&sandbox, &required).await;
+    let (code, text) = job_test(&sandbox, &[&SIMULATED[..], &["--since=HEAD"]].concat()).await;
     assert_eq!(code, 31, "{text}");
-    assert_line(&text, &["web ", "not tested", "no worse than before"]);
-    assert!(!text.contains("to compare"), "{text}");
+    assert_line(&text, &["web ", "not tested", "start  "]);
+    assert!(!text.contains("rollout"), "{text}");
 }
 
 async fn an_old_version_that_crashes_after_its_check_does_not_fail_its_fix() {

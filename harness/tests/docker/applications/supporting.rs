@@ -42,7 +42,7 @@ async fn both_versions_reach_the_supporting_job_that_a_change_adds() {
     add(&sandbox, "db", &[SINGLE, STATIC_PORT]);
     commit(&sandbox);
 
-    let options = [&CLOSED[..], &["--since=HEAD~", "--fail-on=untested"]].concat();
+    let options = [&CLOSED[..], &["--since=HEAD~"]].concat();
     let (code, text) = test_with(&sandbox, BLOCK, &options).await;
     assert_eq!(code, 0, "{text}");
     assert_line(&text, &["web ", "passed", "rollout"]);

@@ -22,17 +22,13 @@ pub(super) fn fit(group: &mut Value, changes: &mut Changes) {
         check_address(group, service, &setting_path, label, changes);
         if has_inner_address(service) {
             let name = text(service, "Name");
-            changes.replace(
+            changes.assume(
                 setting_path.join("address_mode"),
                 Assumption::Route(name.to_owned()),
                 format!("service `{name}`: has the address of its client, not of its container"),
             );
         }
         for (setting_path, check) in blocks(service, &setting_path, "Checks", "check") {
-            if has_inner_address(check) {
-                let what = "the check asks the address of its client";
-                changes.leave_out(setting_path.join("address_mode"), None, what);
-            }
             let own_label = Some(text(check, "PortLabel")).filter(|own| !own.is_empty());
             if check["Type"] != "script"
                 && (own_label.is_some() || has_inner_address(check) != has_inner_address(service))
@@ -145,7 +141,7 @@ fn check_containers(group: &Value, changes: &mut Changes) {
                 services(group).any(|(_, service)| !list(service, "Checks").is_empty());
             changes.flaw(is_checked, setting_path.join("network_mode"), format!("`network_mode = \"{mode}\"` takes the container out of the group's network, to which its ports lead"));
         } else {
-            changes.replace(
+            changes.assume(
                 setting_path.join("network_mode"),
                 Assumption::Network(mode.to_owned()),
                 "`network_mode`: replaced by the group's network",

@@ -183,23 +183,12 @@ impl Assumption {
         }
     }
 
-    /// Returns the value of `--fact` that confirms it, if that repeats what the line says. Any other one, such as
-    /// `docker=cap_add`, would also confirm every later typo in that line.
-    #[rustfmt::skip]
-    pub(super) fn confirmation_of_value(&self) -> Option<String> {
-        use Assumption::*;
-        match self {
-            Constraint(_) | Size(..) | FreePort(_) | Network(_) | HostPath(_) | Exec | User(_) | Owner(_) => self.confirmation(),
-            _ => None,
-        }
-    }
-
     /// Returns whether another assumption is true if this one is.
     pub(super) fn implies(&self, other: &Self) -> bool {
         match (self, other) {
             (Self::Size(name, amount), Self::Size(same, less)) => name == same && less <= amount,
             (Self::Clients(count), Self::Clients(fewer)) => fewer <= count,
-            // The diff tells whether these hide a change.
+            // Their texts name images and lines, which differ between versions.
             (Self::Program(_), Self::Program(_))
             | (Self::NotSimulated(_), Self::NotSimulated(_)) => true,
             _ => self == other,
@@ -267,5 +256,47 @@ impl Assumption {
             Supply::Test(option) => format!("To test it, add `{option}`"),
         };
         finding.with_remedy(". ", remedy)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns the value that a shell passes if the user types the `--fact` of a finding.
+    fn printed_fact(finding: &RunFinding) -> String {
+        let (_, option) = finding.text.rsplit_once("`--fact ").expect(&finding.text);
+        let script = format!("printf %s {}", option.trim_end_matches('`'));
+        let shell = std::process::Command::new("sh")
+            .args(["-c", &script])
+            .output();
+        String::from_utf8(shell.unwrap().stdout).unwrap()
+    }
+
+    #[test]
+    fn each_printed_fact_confirms_its_assumption() {
+        use Assumption::*;
+        let name = || "a b'$c".to_owned();
+        let constraint =
+            |operator: &str| Constraint(["${meta.a}", operator, ">= 1"].map(str::to_owned));
+        // `applications/hints.rs` has the assumptions that another option tests.
+        #[rustfmt::skip]
+    let all = [
+        Enterprise, Hcl1, Rendered, Namespace(name()), Datacenter(name()), NodePool(name()), constraint("="),
+        constraint("version"), Size("memory", 1), FreePort(1), SeparateJobs(name()), Network(name()), Dns,
+        Route(name()), DockerOption(name()), Login(name()), ImageArch([name(), name(), name()]), HostPath(name()),
+        Storage(name()), Exec, Chroot(name()), User(name()), Owner(1), Check(name()), Connect, ConsulToken,
+        VaultRole(name()), VaultEngine(name()), Service(name()),
+    ];
+        for (index, fact) in all.iter().enumerate() {
+            let given = [printed_fact(&fact.finding("a.hcl:1"))];
+            for (other_index, other) in all.iter().enumerate() {
+                assert_eq!(
+                    other.is_confirmed_by(&given),
+                    index == other_index,
+                    "{given:?}"
+                );
+            }
+        }
     }
 }

@@ -35,21 +35,10 @@ impl JobChange {
     }
 }
 
-/// Settings of a job that do not run as they are written, so that no run tests a change to them.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ReplacedSettings {
-    /// A setting, with all that is inside of it. With a text, only the elements or lines that have it.
-    pub(super) scope: JobSettingPath,
-    pub(super) what: String,
-    /// What is assumed in their place.
-    pub(super) fact: Option<Assumption>,
-}
-
 /// All changes to one job.
 #[derive(Clone, Debug, Default)]
 pub struct Changes {
     all: Vec<JobChange>,
-    pub replaced: Vec<ReplacedSettings>,
     /// What an inventory has answered, so that it need not be assumed.
     pub(super) known: Vec<Assumption>,
 }
@@ -84,46 +73,6 @@ impl Changes {
             (Assumption::Size(name, _), Assumption::Size(other, _)) => name == other,
             _ => known == fact,
         })
-    }
-
-    /// Adds an assumption because of which a setting does not run as it is written.
-    pub(super) fn replace(
-        &mut self,
-        setting_path: JobSettingPath,
-        fact: Assumption,
-        what: impl Into<String>,
-    ) {
-        self.replace_within(setting_path.clone(), setting_path, fact, what);
-    }
-
-    /// Like [`Self::replace`], if `setting_path` is only the line to show, and all of `scope` is replaced.
-    pub(super) fn replace_within(
-        &mut self,
-        scope: JobSettingPath,
-        setting_path: JobSettingPath,
-        fact: Assumption,
-        what: impl Into<String>,
-    ) {
-        let what = what.into();
-        self.leave_out(scope, Some(&fact), &what);
-        self.assume(setting_path, fact, what);
-    }
-
-    /// Records that a setting does not run as it is written, without an assumption of its own.
-    pub(super) fn leave_out(
-        &mut self,
-        scope: JobSettingPath,
-        fact: Option<&Assumption>,
-        what: &str,
-    ) {
-        let is_known = fact.is_some_and(|fact| self.is_known(fact));
-        if !is_known && self.replaced.iter().all(|other| other.scope != scope) {
-            self.replaced.push(ReplacedSettings {
-                scope,
-                what: what.to_owned(),
-                fact: fact.cloned(),
-            });
-        }
     }
 
     pub fn mistake(&mut self, setting_path: JobSettingPath, why: impl Into<String>) {

@@ -53,7 +53,7 @@ pub(super) fn fit(
         if let Some(client) = pin(&constraint, eligible) {
             let machine = &constraint.r_target;
             let what = format!("the machine `{machine}`: `{client}` takes its place");
-            changes.replace_within(setting_path.parent(), setting_path, fact(&constraint), what);
+            changes.assume(setting_path, fact(&constraint), what);
             constraints.push(
                 json!({ "LTarget": "${node.unique.name}", "Operand": "=", "RTarget": client }),
             );
@@ -150,8 +150,7 @@ fn stays(
             ),
         );
     } else {
-        changes.replace_within(
-            setting_path.parent(),
+        changes.assume(
             setting_path,
             fact,
             format!("{written}: left out, because no client satisfies it"),

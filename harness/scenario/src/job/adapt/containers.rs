@@ -214,16 +214,10 @@ impl ConfigChanges<'_> {
         self.all.assume(self.spot.join(key), fact, what);
     }
 
-    /// Records that a setting was not tested, and what happens in its place. With a text, that is only true of the
-    /// element that has it.
-    fn untested(&mut self, key: &str, text: &str, what: &str) {
-        let (setting_path, fact) = (
-            self.spot.join(key),
-            Assumption::DockerOption(key.to_owned()),
-        );
-        let what = format!("`{key}`: {what}");
-        self.all
-            .replace_within(setting_path.with_text(text), setting_path, fact, what);
+    /// Records that a setting was not tested, and what happens in its place.
+    fn untested(&mut self, key: &str, what: &str) {
+        let fact = Assumption::DockerOption(key.to_owned());
+        self.assume(key, fact, &format!("`{key}`: {what}"));
     }
 }
 
@@ -259,14 +253,7 @@ pub(super) fn fit(group: &mut Value, features: &ClusterFeatures, changes: &mut C
             let is_for_pull =
                 IMAGE_SETTINGS.contains(&key.as_str()) && !(is_pulled_by_client && key == "auth");
             if is_unsupported {
-                changes.untested(
-                    key,
-                    "",
-                    "left out, because it depends on the client's machine",
-                );
-            } else if is_for_pull {
-                let what = "left out, because clients do not pull the image here";
-                changes.all.leave_out(changes.spot.join(key), None, what);
+                changes.untested(key, "left out, because it depends on the client's machine");
             }
             !is_unsupported && !is_for_pull
         });
@@ -293,7 +280,7 @@ fn remove_rights(config: &mut Value, features: &ClusterFeatures, changes: &mut C
                 let what = format!(
                     "`{name}` is left out, because it gives access to the client's machine"
                 );
-                changes.untested(key, name, &what);
+                changes.untested(key, &what);
             }
             is_kept
         });
@@ -314,11 +301,11 @@ fn replace_modes(config: &mut Value, changes: &mut ConfigChanges<'_>) {
         let setting_path = changes.spot.join("network_mode");
         changes
             .all
-            .replace(setting_path, Assumption::Network(mode), what);
+            .assume(setting_path, Assumption::Network(mode), what);
         config["network_mode"] = Value::Null;
     }
     if text(config, "ipc_mode") == "host" {
-        changes.untested("ipc_mode", "", "replaced by a separate namespace");
+        changes.untested("ipc_mode", "replaced by a separate namespace");
         config["ipc_mode"] = Value::Null;
     }
     let kind = ["type", "driver"]
@@ -327,7 +314,7 @@ fn replace_modes(config: &mut Value, changes: &mut ConfigChanges<'_>) {
     let kind = kind.filter(|kind| !matches!(*kind, "json-file" | "local" | "none"));
     if let Some(kind) = kind {
         let what = format!("its output is stored locally, and not sent with `{kind}`");
-        changes.untested("logging", "", &what);
+        changes.untested("logging", &what);
         config["logging"] = Value::Null;
     }
     if let Value::Object(config) = config {

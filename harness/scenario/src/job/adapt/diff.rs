@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use rehearse_jobspec::jobspec::JobFileBlock;
 use serde_json::Value;
 
-use super::{JobSettingPath, JobSourceMap, ParsedJobFile, has_word};
+use super::{JobSettingPath, ParsedJobFile, has_word};
 
 /// One version of a job, without its comments and its layout.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -105,28 +105,15 @@ pub(crate) struct ChangedSetting {
     pub(crate) spot: JobSettingPath,
     /// The elements or lines that its old value did not have.
     added: Vec<String>,
-    /// Its new value as JSON, or else what identifies the change.
-    pub(crate) value: String,
 }
-
-/// The value of a setting that the new version does not have. It is no JSON.
-const REMOVED: &str = "removed";
 
 impl ChangedSetting {
     /// Returns one of which no single element or line is known to be new.
-    fn whole(setting_path: JobSettingPath, value: &str) -> Self {
+    fn whole(setting_path: JobSettingPath) -> Self {
         Self {
             spot: setting_path,
             added: Vec::new(),
-            value: value.to_owned(),
         }
-    }
-
-    /// Returns whether it is this setting or inside of it. A text must be in what was added.
-    pub(crate) fn is_in(&self, scope: &JobSettingPath) -> bool {
-        let has_text = self.added.iter().any(|part| has_word(part, scope.text()));
-        let is_gone = self.value == REMOVED && self.spot.path() == scope.path();
-        scope.contains(&self.spot) && !is_gone && (scope.text().is_empty() || has_text)
     }
 }
 
@@ -134,11 +121,6 @@ impl ChangedSetting {
 #[derive(Clone, Debug, Default)]
 pub struct JobDiff {
     settings: Vec<ChangedSetting>,
-    /// Those that Nomad does not update in a job that exists.
-    needs_purge: Vec<JobSettingPath>,
-    /// The lines of the new version.
-    outline: JobSourceMap,
-    pub(crate) is_new_job: bool,
 }
 
 impl JobDiff {
@@ -157,98 +139,41 @@ impl JobDiff {
             &new.job,
         );
         if has_other_text && walk.settings.is_empty() {
-            walk.add(
-                JobSettingPath::default(),
-                walk.other_text.unwrap_or_default(),
-            );
+            walk.add(JobSettingPath::default());
         }
         Self {
             settings: walk.settings,
-            needs_purge: old.map_or(Vec::new(), |old| refused_updates(&old.job, &new.job)),
-            outline: JobSourceMap::default(),
-            is_new_job: old.is_none(),
         }
     }
 
-    /// Adds the settings that name a file or a volume whose content has changed. `digest` identifies the new content.
+    /// Adds the settings that name a file or a volume whose content has changed.
     /// Returns whether there are any.
-    pub fn add_readers_of(&mut self, name: &str, digest: &str, job: &JobSettings) -> bool {
+    pub fn add_readers_of(&mut self, name: &str, job: &JobSettings) -> bool {
         let count = self.settings.len();
         for setting in Self::between(None, job).settings {
             let is_source = setting.spot.path().ends_with(".source") && setting.added == [name];
             let is_path =
                 name.starts_with('/') && setting.added.iter().any(|part| has_word(part, name));
             if is_source || is_path {
-                self.add_input(setting.spot, digest);
+                self.add_input(setting.spot);
             }
         }
         self.settings.len() > count
     }
 
     /// Adds a setting whose own value is the same, but not that of an input.
-    pub fn add_input(&mut self, setting_path: JobSettingPath, digest: &str) {
-        self.settings
-            .push(ChangedSetting::whole(setting_path, digest));
-    }
-
-    pub fn with_outline(self, outline: JobSourceMap) -> Self {
-        Self { outline, ..self }
+    pub fn add_input(&mut self, setting_path: JobSettingPath) {
+        self.settings.push(ChangedSetting::whole(setting_path));
     }
 
     pub fn is_empty(&self) -> bool {
         self.settings.is_empty()
     }
 
+    #[cfg(test)]
     pub(crate) fn settings(&self) -> &[ChangedSetting] {
         &self.settings
     }
-
-    pub(super) fn needs_purge(&self) -> &[JobSettingPath] {
-        &self.needs_purge
-    }
-
-    /// Returns the place of the line that has changed. `text` is in that line, or else empty.
-    pub(crate) fn place(&self, setting: &ChangedSetting, text: &str) -> &str {
-        let mut added = setting.added.iter().map(|part| part.trim());
-        let line = added.find(|part| !part.is_empty() && has_word(part, text));
-        let setting_path = setting.spot.with_text(line.unwrap_or_default());
-        let found = self.outline.search(&setting_path);
-        found
-            .first()
-            .copied()
-            .unwrap_or_else(|| self.outline.place(&setting.spot))
-    }
-
-    /// Returns the place of the changed line that is closest to a setting.
-    pub fn place_near(&self, setting_path: &JobSettingPath) -> &str {
-        let scopes = [setting_path.clone(), setting_path.parent()];
-        let changed = scopes
-            .iter()
-            .filter(|scope| !scope.path().is_empty())
-            .find_map(|scope| self.settings.iter().find(|setting| setting.is_in(scope)));
-        match changed {
-            Some(setting) => self.place(setting, setting_path.text()),
-            None => self.outline.place(setting_path),
-        }
-    }
-}
-
-/// A job keeps its type, and stays periodic or parameterized. One in another namespace is another job.
-fn refused_updates(old: &Block, new: &Block) -> Vec<JobSettingPath> {
-    let differs = |name: &str, default: &str| {
-        let [old, new] = [old, new].map(|job| job.attributes.get(name).map(Attribute::parts));
-        let default = vec![default.to_owned()];
-        old.as_ref().unwrap_or(&default) != new.as_ref().unwrap_or(&default)
-    };
-    if *old == Block::default() || differs("namespace", "default") {
-        return Vec::new();
-    }
-    let blocks = ["periodic", "parameterized"].into_iter().filter(|kind| {
-        let key = (kind.to_string(), String::new());
-        old.blocks.contains_key(&key) != new.blocks.contains_key(&key)
-    });
-    let names = blocks.chain(differs("type", "service").then_some("type"));
-    names.map(|name| JobSettingPath::new("", name)).collect()
 }
 
 /// Compares two versions block by block.
@@ -259,9 +184,8 @@ struct Walk<'s> {
 }
 
 impl Walk<'_> {
-    fn add(&mut self, setting_path: JobSettingPath, value: &str) {
-        self.settings
-            .push(ChangedSetting::whole(setting_path, value));
+    fn add(&mut self, setting_path: JobSettingPath) {
+        self.settings.push(ChangedSetting::whole(setting_path));
     }
 
     /// `kind` is the type of both blocks.
@@ -269,8 +193,8 @@ impl Walk<'_> {
         for (name, attribute) in &new.attributes {
             let before = old.attributes.get(name);
             match (attribute, self.other_text) {
-                (Attribute::Unknown, Some(text)) => self.add(setting_path.join(name), text),
-                (Attribute::Known(value), _) if before != Some(attribute) => {
+                (Attribute::Unknown, Some(_)) => self.add(setting_path.join(name)),
+                (Attribute::Known(_), _) if before != Some(attribute) => {
                     let kept =
                         BTreeSet::from_iter(before.map(Attribute::parts).unwrap_or_default());
                     let mut added = attribute.parts();
@@ -278,7 +202,6 @@ impl Walk<'_> {
                     self.settings.push(ChangedSetting {
                         spot: setting_path.join(name),
                         added,
-                        value: value.clone(),
                     });
                 }
                 _ => {}
@@ -286,7 +209,7 @@ impl Walk<'_> {
         }
         for name in old.attributes.keys() {
             if !new.attributes.contains_key(name) {
-                self.add(setting_path.join(name), REMOVED);
+                self.add(setting_path.join(name));
             }
         }
         for key in BTreeSet::from_iter(old.blocks.keys().chain(new.blocks.keys())) {
@@ -316,13 +239,13 @@ impl Walk<'_> {
             // Of two templates that set a variable, the later one wins.
             let has_moved = kind == "template" && partner < previous;
             if self.settings.len() == count && (partner.is_none() || has_moved) {
-                self.add(inner, "added");
+                self.add(inner);
             }
             previous = previous.max(partner);
         }
         for index in new.len()..new.len() + removed {
             // It belongs to the block around it, because a task that is gone cannot run.
-            self.add(setting_path.of_block("", kind, label, index), REMOVED);
+            self.add(setting_path.of_block("", kind, label, index));
         }
     }
 }

@@ -75,18 +75,17 @@ pub(super) fn fit(
     changes: &mut Changes,
 ) {
     if task["Driver"] == "exec" && !features.offers("exec") {
-        changes.replace(
+        changes.assume(
             setting_path.join("driver"),
             Assumption::Exec,
             format!("driver `exec`: its program runs without isolation (`{RAW_EXEC}`)"),
         );
         task["Driver"] = json!(RAW_EXEC);
         // The client refuses any other setting that the two drivers do not share.
-        for key in ["cap_add", "cap_drop", "ipc_mode", "pid_mode"] {
-            remove_fields(&mut task["Config"], &[key]);
-            let what = "left out, because the program runs without isolation";
-            changes.leave_out(setting_path.join("config").join(key), None, what);
-        }
+        remove_fields(
+            &mut task["Config"],
+            &["cap_add", "cap_drop", "ipc_mode", "pid_mode"],
+        );
         change_texts(&mut task["Config"], &replace_in_value);
         change_texts(&mut task["Env"], &replace_in_value);
         list_mut(task, "Templates")
@@ -95,7 +94,7 @@ pub(super) fn fit(
     }
     let user = text(task, "User").to_owned();
     if task["Driver"] == RAW_EXEC && !user.is_empty() {
-        changes.replace(
+        changes.assume(
             setting_path.join("user"),
             Assumption::User(user),
             "`user`: it runs as the user of its client",
@@ -110,11 +109,7 @@ pub(super) fn fit(
                 text(template, "DestPath")
             );
             let block = setting_path.join(&format!("template[{index}]"));
-            changes.leave_out(block.join("gid"), None, &what);
-            if is_container {
-                changes.leave_out(block.join("perms"), None, &what);
-            }
-            changes.replace(block.join("uid"), Assumption::Owner(id), what);
+            changes.assume(block.join("uid"), Assumption::Owner(id), what);
             remove_fields(template, &["Uid", "Gid"]);
             if is_container {
                 template["Perms"] = json!("0755");

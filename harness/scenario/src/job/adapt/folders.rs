@@ -115,7 +115,7 @@ impl Mounts<'_> {
             if config[key].is_object() {
                 config[key] = json!([config[key]]);
             }
-            for (index, mount) in list_mut(config, key).iter_mut().enumerate() {
+            for mount in list_mut(config, key) {
                 let options = match mount.get_mut("volume_options") {
                     Some(Value::Array(blocks)) => blocks.first_mut(),
                     other => other,
@@ -124,12 +124,7 @@ impl Mounts<'_> {
                 let driver = options.and_then(|options| options.remove("driver_config"));
                 if driver.is_some_and(|driver| !driver.is_null()) {
                     let source = text(mount, "source").to_owned();
-                    let scope = match key {
-                        "mount" => self.spot.join(&format!("mount[{index}].volume_options")),
-                        _ => self.spot.join(key).with_text("driver_config"),
-                    };
-                    self.changes.replace_within(
-                        scope,
+                    self.changes.assume(
                         self.spot.with_text(&source),
                         Assumption::Storage(source.clone()),
                         format!("volume `{source}` has options for its driver: replaced by an empty volume"),
@@ -151,28 +146,21 @@ impl Mounts<'_> {
                 let is_of_client = (self.resolve)(source).starts_with('/');
                 if is_of_client {
                     let read_only = parts.next().is_some_and(|end| end.contains("ro"));
-                    let scope = self.spot.join("volumes").with_text(source);
-                    mounts.extend(self.replace_path(scope, source, target, read_only));
+                    mounts.extend(self.replace_path(source, target, read_only));
                 }
                 !is_of_client
             });
         }
         for key in ["mount", "mounts"] {
             if let Value::Array(all) = &mut config[key] {
-                let mut blocks = (0..).map(|index| format!("mount[{index}]"));
                 all.retain(|mount| {
-                    let block = blocks.next().unwrap_or_default();
                     let source = text(mount, "source");
                     let is_of_client =
                         mount["type"] == "bind" && (self.resolve)(source).starts_with('/');
                     if is_of_client {
                         let read_only = mount["readonly"] == true;
-                        let scope = match key {
-                            "mount" => self.spot.join(&block),
-                            _ => self.spot.join(key).with_text(source),
-                        };
                         let target = text(mount, "target");
-                        mounts.extend(self.replace_path(scope, source, target, read_only));
+                        mounts.extend(self.replace_path(source, target, read_only));
                     }
                     !is_of_client
                 });
@@ -187,14 +175,8 @@ impl Mounts<'_> {
         }
     }
 
-    /// Returns the mount that replaces one of a client's path; `None` if it is left out. `scope` is the mount.
-    fn replace_path(
-        &mut self,
-        scope: JobSettingPath,
-        written: &str,
-        target: &str,
-        read_only: bool,
-    ) -> Option<Value> {
+    /// Returns the mount that replaces one of a client's path; `None` if it is left out.
+    fn replace_path(&mut self, written: &str, target: &str, read_only: bool) -> Option<Value> {
         let path = (self.resolve)(written);
         let mount = |kind: &str, source: String| json!({ "type": kind, "source": source, "target": target, "readonly": read_only });
         let original = self.production.original_of(&path);
@@ -216,7 +198,7 @@ impl Mounts<'_> {
             .is_some_and(|last| last.trim_start_matches('.').contains('.'));
         if of_machine || is_file || path == "/" {
             let what = format!("`{path}` of the client: left out");
-            self.changes.replace_within(scope, setting_path, fact, what);
+            self.changes.assume(setting_path, fact, what);
             return None;
         }
         let what = format!("`{path}` of the client: replaced by an empty volume");

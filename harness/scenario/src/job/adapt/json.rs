@@ -70,7 +70,7 @@ pub(crate) fn tasks(group: &Value) -> impl Iterator<Item = (JobSettingPath, &Val
 }
 
 /// Returns the tasks of all groups of a job.
-pub(crate) fn all_tasks(job: &Value) -> impl Iterator<Item = (JobSettingPath, &Value)> {
+pub fn all_tasks(job: &Value) -> impl Iterator<Item = (JobSettingPath, &Value)> {
     list(job, "TaskGroups").iter().flat_map(tasks)
 }
 

@@ -9,7 +9,7 @@ use hcl_edit::structure::{Block, Body};
 use rehearse_jobspec::jobspec::{Problem, UnsimulatedPart};
 
 use super::json::{all_tasks, list};
-use super::{Assumption, Content, FittedJob, JobSettingPath, JobSourceMap};
+use super::{Assumption, Content, FittedJob, JobSettingPath};
 
 /// Returns whether a part is replaced by something else, which is reported elsewhere.
 fn is_replaced(part: &UnsimulatedPart, has_artifacts: bool) -> bool {
@@ -48,20 +48,11 @@ pub(super) fn list_ignored_parts(file: &Content, job: &mut FittedJob) {
             ignored.entry(what).or_default().push(problem.line);
         }
     }
-    if ignored.is_empty() {
-        return;
-    }
-    let outline = JobSourceMap::read("", &file.text, Some(&file.blocks), &|_| String::new());
     for (what, lines) in ignored {
-        let settings = Vec::from_iter(lines.iter().filter_map(|line| outline.setting_in(*line)));
         let word = if lines.len() == 1 { "line" } else { "lines" };
         let lines: Vec<String> = lines.iter().map(ToString::to_string).collect();
         let lines = lines.join(", ");
         let fact = Assumption::NotSimulated(format!("{what} in {word} {lines}"));
-        for setting in settings {
-            let why = "simulated agents leave it out";
-            job.changes.leave_out(setting, Some(&fact), why);
-        }
         let what = format!("{what}: left out ({word} {lines})");
         job.changes.assume(JobSettingPath::default(), fact, what);
     }

@@ -4,9 +4,8 @@
 //! by Nomad's own, a bridge network by the clients' network. Each replacement has a [`ChangeKind`], so that it is
 //! clear what a result proves.
 //!
-//! `substitute.rs` lists what a task gets in place of the real thing. For `--since`, `diff.rs` alone decides what has
-//! changed in a job, and `coverage.rs` what of that has run. So record each line that you drop, with `Changes::replace`
-//! or `Changes::leave_out`. With `--like`, `real_nodes.rs` first asks the inventory whether production would take the job.
+//! `substitute.rs` lists what a task gets in place of the real thing.
+//! With `--like`, `real_nodes.rs` first asks the inventory whether production would take the job.
 
 mod addresses;
 mod assumption;
@@ -14,7 +13,6 @@ mod change;
 mod companions;
 mod constraints;
 mod containers;
-mod coverage;
 mod diff;
 mod exec;
 mod features;
@@ -25,6 +23,7 @@ pub mod json;
 mod left_out;
 mod missing_parts;
 mod networks;
+mod new_assumptions;
 mod own_program;
 mod places;
 mod profile;
@@ -55,10 +54,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 pub use assumption::Assumption;
-pub use change::{ChangeKind, Changes, JobChange, ReplacedSettings};
+pub use change::{ChangeKind, Changes, JobChange};
 pub use companions::{fill_companions, place_secrets};
 pub use containers::{TaskImage, TaskImageLogin, has_containers};
-pub use coverage::UntestedChange;
 pub use diff::{JobDiff, JobSettings};
 pub use features::{ClusterFeatures, ProductionFacts};
 pub use job_file::{ParsedJobFile, written_api_job};
@@ -74,7 +72,6 @@ pub use together::fit_to_each_other;
 
 pub(crate) use assumption::STAND_INS;
 pub(crate) use containers::NETWORK_TASK;
-pub(crate) use coverage::{JobCoverage, TaskRun};
 pub(crate) use programs::path_in_task_dir;
 pub(crate) use source_map::has_word;
 pub(crate) use substitute::{TaskFailure, runs_in_client_network};
@@ -119,6 +116,11 @@ impl FittedJob {
     /// Takes a name such as `web.server`.
     pub fn has_task(&self, name: &str) -> bool {
         all_tasks(&self.job).any(|(setting_path, _)| setting_path.owner == name)
+    }
+
+    /// Returns whether any of its tasks is not a stand-in.
+    pub fn has_own_program(&self) -> bool {
+        all_tasks(&self.written).count() > self.stand_ins.len()
     }
 
     /// Returns the place of each task that names this image.
@@ -275,7 +277,7 @@ fn fit(mut job: Value, mut changes: Changes, features: &ClusterFeatures) -> Fitt
         networks::fit(group, &replaced, features, &mut changes);
         upstreams::fit(group, &replaced, features, &mut changes);
         services::fit(group, &replaced, features, &mut changes);
-        tasks::pass_ports(group, &replaced, &mut changes);
+        tasks::pass_ports(group, &replaced);
         let host_volumes = volumes::fit(group, features, &mut changes);
         let with_volumes = volumes::clients_of_twin(&host_volumes, &eligible);
         places::fit_group(group, &written, &with_volumes, &mut changes);
@@ -283,7 +285,6 @@ fn fit(mut job: Value, mut changes: Changes, features: &ClusterFeatures) -> Fitt
         let name = text(group, "Name");
         stand_ins.extend(replaced.iter().map(|task| format!("{name}.{task}")));
     }
-    tasks::leave_out_meta(&written, &stand_ins, &mut changes);
     FittedJob {
         job,
         written,

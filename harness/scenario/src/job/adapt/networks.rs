@@ -34,14 +34,6 @@ pub(super) fn fit(
     let uses_client_network = modes.is_empty();
     note_dns(group, &place, changes);
     note_host_networks(group, &place, changes);
-    for setting in ["cni", "hostname"] {
-        let what = "left out, because Nomad does not set up the group's network here";
-        changes.leave_out(
-            JobSettingPath::new(&place, "network").join(setting),
-            None,
-            what,
-        );
-    }
     let mut contained = containers::container_share(group);
     let is_shared = contained == ContainerShare::All
         || contained == ContainerShare::Alone && upstreams::has_upstreams(group);
@@ -57,7 +49,7 @@ pub(super) fn fit(
         .iter()
         .filter(|mode| contained != ContainerShare::Alone || *mode != "bridge")
     {
-        changes.replace(
+        changes.assume(
             JobSettingPath::new(&place, "network.mode"),
             Assumption::Network(mode.clone()),
             format!("network mode `{mode}`: replaced by the client's network"),
@@ -90,15 +82,6 @@ pub(super) fn fit(
         .iter_mut()
         .for_each(containers::remove_port_map);
     let keeps_to = into_containers || uses_client_network && !all_replaced;
-    for DeclaredPort { label, value, to } in &ports {
-        let setting_path = JobSettingPath::new(&place, "network.port").join(label);
-        let what = "left out, because the ports are assigned again here";
-        changes.leave_out(setting_path.join("ignore_collision"), None, what);
-        if !keeps_to && to.unsigned_abs() != *value {
-            let what = "left out, because the client's network maps no ports";
-            changes.leave_out(setting_path.join("to"), None, what);
-        }
-    }
     group["Networks"] = network(&ports, keeps_to);
 }
 
@@ -125,7 +108,7 @@ fn note_host_networks(group: &Value, place: &str, changes: &mut Changes) {
         if !matches!(network, "" | "default") {
             let setting_path =
                 JobSettingPath::new(place, &format!("network.port.{label}.host_network"));
-            changes.replace(
+            changes.assume(
                 setting_path,
                 Assumption::Network(network.to_owned()),
                 format!("port `{label}`: in the client's only network, not in `{network}`"),
@@ -139,7 +122,7 @@ fn note_dns(group: &Value, place: &str, changes: &mut Changes) {
     let owners = of_tasks.chain([group]);
     let mut networks = owners.flat_map(|owner| list(owner, "Networks"));
     if networks.any(|network| network["DNS"].is_object()) {
-        changes.replace(
+        changes.assume(
             JobSettingPath::new(place, "network.dns"),
             Assumption::Dns,
             "`dns`: left out, so its tasks resolve names as their client does",
@@ -157,7 +140,7 @@ fn free_repeated_ports(ports: &mut [DeclaredPort], place: &str, changes: &mut Ch
                 port.label, port.value
             );
             let setting_path = JobSettingPath::new(place, "network.port").join(&port.label);
-            changes.replace(setting_path, Assumption::FreePort(port.value), what);
+            changes.assume(setting_path, Assumption::FreePort(port.value), what);
             port.value = 0;
         }
     }

@@ -35,7 +35,7 @@ pub(super) fn fit_job(
     changes: &mut Changes,
 ) -> ClusterFeatures {
     if job["Multiregion"].is_object() {
-        changes.replace(
+        changes.assume(
             JobSettingPath::new("", "multiregion"),
             Assumption::Enterprise,
             "`multiregion` needs Nomad Enterprise: it runs in one region",

@@ -3,9 +3,12 @@
 use rehearse_nomad::companion::Product;
 use serde_json::Value;
 
-use super::json::{count, list, ports, services, text};
+use super::json::{count, group_and_tasks, list, ports, services, text};
 use super::services::uses_of_consul;
 use super::{queries, upstreams};
+
+/// Nomad's default for a task's `memory`.
+const DEFAULT_MEMORY_MB: u64 = 300;
 
 /// What a job's file promises and needs. This decides which runs the job gets, and what its cluster has.
 #[derive(Clone, Debug, Default)]
@@ -27,6 +30,14 @@ pub struct JobProfile {
     uses: Vec<String>,
     /// The names of its services that have a static port.
     pub static_services: Vec<String>,
+    /// Whether it may need more than one client, even without a fault.
+    pub needs_several_clients: bool,
+    /// How many tasks its instances have together. A system job has one instance here.
+    pub tasks: u64,
+    /// The `memory` of these tasks, in MiB.
+    pub memory: u64,
+    /// Whether it has a static port.
+    pub has_static_port: bool,
 }
 
 fn has_static_port(service: &Value, group: &Value) -> bool {
@@ -48,6 +59,7 @@ impl JobProfile {
         {
             let is_single = count(group) == 1 && job["Type"] != "system";
             profile.has_single |= is_single;
+            profile.add_size(job, group);
             profile.has_several |= !is_single || group["Update"]["Canary"].as_u64() > Some(0);
             for (setting_path, service) in services(group) {
                 let name = queries::registered_name(service, job, "default", &setting_path);
@@ -91,6 +103,29 @@ impl JobProfile {
             profile.uses.push(name.to_owned());
         }
         profile
+    }
+
+    fn add_size(&mut self, job: &Value, group: &Value) {
+        let instances = count(group) as u64;
+        for task in list(group, "Tasks") {
+            let memory = task["Resources"]["MemoryMB"].as_u64();
+            let memory = instances.saturating_mul(memory.unwrap_or(DEFAULT_MEMORY_MB));
+            self.tasks = self.tasks.saturating_add(instances);
+            self.memory = self.memory.saturating_add(memory);
+        }
+
+        let has_static_port = ports(group).any(|port| port["Value"].as_u64() > Some(0));
+        let has_several = instances > 1 || group["Update"]["Canary"].as_u64() > Some(0);
+        let mut constraints = list(job, "Constraints")
+            .iter()
+            .chain(group_and_tasks(group).flat_map(|(_, owner)| list(owner, "Constraints")));
+        self.needs_several_clients |= job["Type"] == "system"
+            || has_static_port && (has_several || self.has_static_port)
+            || constraints.any(|constraint| {
+                text(constraint, "Operand").starts_with("distinct_")
+                    || text(constraint, "LTarget").contains("unique.")
+            });
+        self.has_static_port |= has_static_port;
     }
 
     /// Returns whether it runs all the time, with at least one instance.

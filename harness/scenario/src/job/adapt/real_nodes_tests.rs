@@ -165,8 +165,6 @@ fn what_the_nodes_have_is_neither_assumed_nor_untested() {
     ] {
         let job = fitted(part, &text, &features);
         assert_eq!(objections(&job), [""; 0], "{text}");
-        let untested = job.changes.replaced.iter().find(|line| line.fact.is_some());
-        assert_eq!(untested, None, "{text}");
     }
 }
 

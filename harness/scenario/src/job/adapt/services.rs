@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use rehearse_nomad::spelling::snake_case;
 use serde_json::{Value, json};
 
 use super::json::{list_mut, network_ports, program_inputs, remove_fields, tasks, text};
@@ -98,22 +97,14 @@ fn fit_services(
 fn register_with_nomad(service: &mut Value, setting_path: &JobSettingPath, changes: &mut Changes) {
     let name = text(service, "Name").to_owned();
     let what = format!("Consul services: registered with Nomad ({name})");
-    for setting in CONSUL_SETTINGS {
-        changes.leave_out(
-            setting_path.join(&snake_case(setting)),
-            Some(&Assumption::Consul),
-            &what,
-        );
-    }
-    changes.replace(setting_path.join("provider"), Assumption::Consul, what);
+    changes.assume(setting_path.join("provider"), Assumption::Consul, what);
     service["Provider"] = json!("nomad");
     service["AddressMode"] = json!("auto");
     remove_fields(service, CONSUL_SETTINGS);
-    for (index, check) in list_mut(service, "Checks").iter_mut().enumerate() {
+    for check in list_mut(service, "Checks") {
         if check["Interval"].as_u64() > Some(MAX_CHECK_INTERVAL) {
             check["Interval"] = json!(MAX_CHECK_INTERVAL);
-            changes.replace_within(
-                setting_path.join(&format!("check[{index}].interval")),
+            changes.assume(
                 setting_path.clone(),
                 Assumption::Consul,
                 format!("service `{name}`: checked every 10 s"),
@@ -151,15 +142,11 @@ fn without_connect(
     let name = text(service, "Name").to_owned();
     if !service["Connect"].is_null() {
         let what = format!("service `{name}`: plain connections in place of Consul Connect");
-        changes.leave_out(setting_path.join("kind"), Some(&Assumption::Connect), &what);
-        changes.replace(setting_path.join("connect"), Assumption::Connect, what);
+        changes.assume(setting_path.join("connect"), Assumption::Connect, what);
         remove_fields(service, &["Connect", "Kind"]);
     }
-    for (index, check) in list_mut(service, "Checks").iter_mut().enumerate() {
-        let block = setting_path.join(&format!("check[{index}]"));
+    for check in list_mut(service, "Checks") {
         remove_fields(check, &["Expose"]);
-        let what = "left out, because Connect's proxies do not run here";
-        changes.leave_out(block.join("expose"), Some(&Assumption::Connect), what);
         // Connect's proxies do not run here, so its own ports do not exist.
         let label = text(check, "PortLabel").to_owned();
         if label.starts_with(CONNECT_PORT)
@@ -168,12 +155,7 @@ fn without_connect(
             let what = format!(
                 "service `{name}`: its check of port `{label}` uses the service's own port"
             );
-            changes.replace_within(
-                block.join("port"),
-                setting_path.join("check"),
-                Assumption::Connect,
-                what,
-            );
+            changes.assume(setting_path.join("check"), Assumption::Connect, what);
             check["PortLabel"] = json!("");
         }
     }
@@ -195,14 +177,13 @@ fn fit_checks(
     let Some(Value::Array(checks)) = service.get_mut("Checks") else {
         return;
     };
-    for (index, mut check) in std::mem::take(checks).into_iter().enumerate() {
-        let block = setting_path.join(&format!("check[{index}]"));
+    for mut check in std::mem::take(checks) {
         let mut note = |what: &str| {
             let (what, fact) = (
                 format!("service `{name}`: its {what}"),
                 Assumption::Check(name.clone()),
             );
-            changes.replace_within(block.clone(), setting_path.join("check"), fact, what);
+            changes.assume(setting_path.join("check"), fact, what);
         };
         if text(&check, "Type").eq_ignore_ascii_case("script") {
             note(&format!(
@@ -211,10 +192,6 @@ fn fit_checks(
             continue;
         }
         fit_check(&mut check, is_replaced, &mut note);
-        for setting in CONSUL_CHECK_SETTINGS {
-            let what = format!("left out, because {owner} do not have it");
-            changes.leave_out(block.join(&snake_case(setting)), None, &what);
-        }
         checks.push(check);
     }
 }

@@ -139,13 +139,15 @@ fn needed_cpu_and_memory(jobs: &[Job]) -> [u64; 2] {
     ]
 }
 
-/// Returns how much of a resource all instances reserve, or two of the largest one if that is more.
+/// Returns how much of a resource all instances and canaries reserve, or two of the largest one if that is more.
 fn needed(jobs: &[Job], amount: fn(&Resources) -> Option<u64>) -> u64 {
     let (mut total, mut largest) = (0, 0);
     for group in jobs.iter().flat_map(|job| &job.task_groups) {
         let resources = group.tasks.iter().flat_map(|task| &task.resources);
         let instance: u64 = resources.filter_map(amount).sum();
-        total += u64::try_from(group.count).unwrap_or(0) * instance;
+        let canaries = group.update.as_ref().map_or(0, |update| update.canary);
+        total += (u64::try_from(group.count).unwrap_or(0) + u64::try_from(canaries).unwrap_or(0))
+            * instance;
         largest = instance.max(largest);
     }
     u64::max(total, largest * 2)

@@ -93,7 +93,7 @@ fn limit_count(
     if wanted > nodes && is_as_in_production {
         changes.mistake(setting_path, what);
     } else if wanted > nodes {
-        changes.replace(setting_path, Assumption::Clients(wanted), what);
+        changes.assume(setting_path, Assumption::Clients(wanted), what);
     } else if wanted > USUAL_CLIENTS
         && !is_as_in_production
         && !features.production.has_client_count
@@ -119,9 +119,6 @@ fn keep_clients_for_canaries(group: &mut Value, clients: u64, changes: &mut Chan
         group["Update"]["AutoPromote"] = json!(false);
         let what = "`canary`: left out, because only one client can run this group";
         changes.harmless(text(group, "Name"), what);
-        for owner in ["", text(group, "Name")] {
-            changes.leave_out(JobSettingPath::new(owner, "update.canary"), None, what);
-        }
     }
     kept
 }
@@ -154,7 +151,7 @@ fn limit_disk(group: &mut Value, features: &ClusterFeatures, changes: &mut Chang
         let what = format!(
             "{wanted} MiB of disk space: only {USUAL_DISK_MIB} MiB are reserved, because all clients share a disk"
         );
-        changes.replace(setting_path, Assumption::Size("size", wanted), what);
+        changes.assume(setting_path, Assumption::Size("size", wanted), what);
         group["EphemeralDisk"]["SizeMB"] = json!(USUAL_DISK_MIB);
     }
 }
@@ -171,7 +168,7 @@ fn replace_cores(group: &mut Value, features: &ClusterFeatures, changes: &mut Ch
         if cores > 0 {
             let place = format!("{place}.{}", text(task, "Name"));
             let time = cores.saturating_mul(MHZ_PER_CORE);
-            changes.replace(
+            changes.assume(
                 JobSettingPath::new(&place, "resources.cores"),
                 Assumption::Size("cores", cores),
                 format!("`cores = {cores}`: clients cannot reserve cores, so it gets {time} MHz"),
@@ -207,9 +204,6 @@ fn limit_resources(group: &mut Value, resource: Resource, most: u64, changes: &m
     }
     let what = format!("{sum} {unit}: it gets {share} {unit}, half of the largest client");
     let fact = Assumption::Size(name, sum);
-    for (task, _) in super::json::tasks(group) {
-        changes.leave_out(task.join("resources").join(name), Some(&fact), &what);
-    }
     changes.assume(setting_path, fact, what);
     for task in list_mut(group, "Tasks") {
         let own = u128::from(requested(task)) * u128::from(share) / u128::from(sum);

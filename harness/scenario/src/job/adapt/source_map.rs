@@ -21,7 +21,7 @@ pub struct JobSettingPath {
 }
 
 impl JobSettingPath {
-    pub(crate) fn new(owner: &str, path: &str) -> Self {
+    pub fn new(owner: &str, path: &str) -> Self {
         Self {
             owner: owner.to_owned(),
             path: path.replace("[0]", ""),
@@ -40,25 +40,6 @@ impl JobSettingPath {
 
     pub fn path(&self) -> &str {
         &self.path
-    }
-
-    pub(super) fn text(&self) -> &str {
-        &self.text
-    }
-
-    /// Returns whether another setting is this one, or inside of it. A task is not inside of its group.
-    pub(super) fn contains(&self, other: &Self) -> bool {
-        let rest = other.path.strip_prefix(&self.path);
-        self.owner == other.owner
-            && rest.is_some_and(|rest| {
-                self.path.is_empty() || rest.is_empty() || rest.starts_with('.')
-            })
-    }
-
-    /// Returns the block that contains this setting.
-    pub(super) fn parent(&self) -> Self {
-        let (outer, _) = self.path.rsplit_once('.').unwrap_or_default();
-        Self::new(&self.owner, outer)
     }
 
     /// Returns a block inside of this one, whose type is `outer`. `index` counts the blocks of its type.
@@ -148,15 +129,6 @@ impl JobSourceMap {
             let inner_spot = setting_path.of_block(&block.name, &inner.name, inner.label(), index);
             self.add(&inner_spot, inner, line_ends);
         }
-    }
-
-    /// Returns the innermost setting that begins in a line. The first line is 1.
-    pub(super) fn setting_in(&self, line: usize) -> Option<JobSettingPath> {
-        let all = self.settings.iter().flat_map(|(owner, settings)| {
-            let own = settings.iter().filter(|(_, index)| **index + 1 == line);
-            own.map(|(path, _)| JobSettingPath::new(owner, path))
-        });
-        all.max_by_key(|setting_path| setting_path.path.len())
     }
 
     pub(crate) fn has(&self, setting_path: &JobSettingPath) -> bool {

@@ -9,8 +9,8 @@ use rehearse_jobspec::types::Template;
 use serde_json::{Value, json};
 
 use super::json::{
-    all_tasks, blocks, field_texts, list, list_mut, network_ports, remove_fields, services,
-    strings, text, unknown_port,
+    all_tasks, field_texts, list, list_mut, network_ports, remove_fields, strings, text,
+    unknown_port,
 };
 use super::volumes::exists_on_client;
 use super::{
@@ -205,10 +205,6 @@ pub(super) fn replace_unavailable_tasks(
         let place = format!("{of}.{name}");
         let setting_path = JobSettingPath::new(&place, "");
         check_task(task, &setting_path, features, changes);
-        for action in field_texts(task, "Actions", "Name") {
-            let what = "no run invokes an action";
-            changes.leave_out(setting_path.join("action").join(action), None, what);
-        }
         let Some((setting, why)) = obstacle(task, &written, features) else {
             template_data::fit(task, (job, &of), features, changes);
             exec::fit(task, &setting_path, features, changes);
@@ -218,12 +214,7 @@ pub(super) fn replace_unavailable_tasks(
         check_published_ports(task, &written, &setting_path, changes);
         let why = format!("{}: {why}", program_name(task));
         let what = format!("{why}, so the built-in web server replaces it");
-        changes.replace_within(
-            setting_path.clone(),
-            setting_path.join(setting),
-            Assumption::Program(why),
-            what,
-        );
+        changes.assume(setting_path.join(setting), Assumption::Program(why), what);
         replace_with_workload(task, kind, has_main_task);
         keep_templates(task);
         template_data::fit(task, (job, &of), features, changes);
@@ -278,14 +269,7 @@ fn remove_unavailable_files(
 ) {
     if features.never_downloads() && !list(task, "Artifacts").is_empty() {
         let what = "artifacts: left out, because downloads are off";
-        for (artifact, _) in blocks(task, setting_path, "Artifacts", "artifact") {
-            changes.replace_within(
-                artifact,
-                setting_path.join("artifact"),
-                Assumption::Download,
-                what,
-            );
-        }
+        changes.assume(setting_path.join("artifact"), Assumption::Download, what);
         remove_fields(task, &["Artifacts"]);
     }
     let written =
@@ -293,9 +277,7 @@ fn remove_unavailable_files(
     let Some(Value::Array(all)) = task.get_mut("Templates") else {
         return;
     };
-    let mut blocks = (0..).map(|index| setting_path.join(&format!("template[{index}]")));
     all.retain(|entry| {
-        let block = blocks.next().unwrap_or_default();
         let source = text(entry, "SourcePath");
         let needs_download = !source.is_empty() && !written.contains(source);
         let in_allocation = ["/alloc/", "/local/", "/secrets/"];
@@ -320,8 +302,7 @@ fn remove_unavailable_files(
             return true;
         };
         let to = text(entry, "DestPath");
-        changes.replace_within(
-            block,
+        changes.assume(
             setting_path.with_text(to),
             fact,
             format!("template `{to}`: left out: {why}"),
@@ -390,26 +371,6 @@ fn replace_with_workload(task: &mut Value, kind: &str, has_main_task: bool) {
     }
 }
 
-/// Records the values of `meta` that the `config` of a replaced task uses, such as the tag of its image.
-pub(super) fn leave_out_meta(written: &Value, stand_ins: &[String], changes: &mut Changes) {
-    for (setting_path, task) in
-        all_tasks(written).filter(|(setting_path, _)| stand_ins.contains(&setting_path.owner))
-    {
-        let (group, _) = setting_path.owner.split_once('.').unwrap_or_default();
-        let what = format!("a stand-in replaces `{setting_path}`, which uses it");
-        let config = task["Config"].to_string();
-        for key in regex::regex!(r"\$\{NOMAD_META_([\w-]+)").captures_iter(&config) {
-            for owner in ["", group] {
-                changes.leave_out(
-                    JobSettingPath::new(owner, "meta").join(&key[1]),
-                    None,
-                    &what,
-                );
-            }
-        }
-    }
-}
-
 /// Returns the tasks of a group that run their own program.
 pub(super) fn kept_tasks<'g>(group: &'g Value, replaced: &[String]) -> Vec<&'g Value> {
     let is_kept = |task: &&Value| replaced.iter().all(|name| name != text(task, "Name"));
@@ -417,7 +378,7 @@ pub(super) fn kept_tasks<'g>(group: &'g Value, replaced: &[String]) -> Vec<&'g V
 }
 
 /// Tells each replaced task the ports of its group on which it must listen.
-pub(super) fn pass_ports(group: &mut Value, replaced: &[String], changes: &mut Changes) {
+pub(super) fn pass_ports(group: &mut Value, replaced: &[String]) {
     let mut owners = port_owners(group, replaced);
     let labels: Vec<String> = network_ports(&group["Networks"][0])
         .map(|port| text(port, "Label").to_owned())
@@ -431,16 +392,6 @@ pub(super) fn pass_ports(group: &mut Value, replaced: &[String], changes: &mut C
     if let Some(first) = first.filter(|name| replaced.contains(name)) {
         for label in &labels {
             owners.entry(label.clone()).or_insert(first.clone());
-        }
-    }
-    for (label, task) in owners.iter().filter(|(_, task)| replaced.contains(task)) {
-        let what = format!("the stand-in for `{task}` responds at port `{label}`");
-        let port = JobSettingPath::new(text(group, "Name"), "network.port").join(label);
-        changes.leave_out(port, None, &what);
-        for (setting_path, service) in services(group) {
-            if ports_of_service(service).any(|port| port == label) {
-                changes.leave_out(setting_path, None, &what);
-            }
         }
     }
     for task in list_mut(group, "Tasks") {

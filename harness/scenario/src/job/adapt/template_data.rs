@@ -101,12 +101,11 @@ pub(super) fn fit(
                 _ if features.has_consul() => Assumption::Connect,
                 _ => Assumption::Consul,
             };
-            let scope = block.join("data").with_text(function);
-            changes.replace_within(scope, block.with_text(function), fact, what);
+            changes.assume(block.with_text(function), fact, what);
         }
         written["EmbeddedTmpl"] = json!(template.embedded_tmpl);
     }
-    replace_vault(task, features, (group, &setting_path), changes);
+    replace_vault(task, features, &setting_path, changes);
 }
 
 /// Returns whether the user has given the response to a call that only another of Vault's engines could answer.
@@ -240,22 +239,14 @@ pub(super) fn service_name(query: &str) -> &str {
 fn replace_vault(
     task: &mut Value,
     features: &ClusterFeatures,
-    (group, setting_path): (&str, &JobSettingPath),
+    setting_path: &JobSettingPath,
     changes: &mut Changes,
 ) {
     if task["Vault"].is_null() || features.has_vault() {
         return;
     }
     let what = "Vault: its token is a placeholder";
-    changes.replace(setting_path.join("vault"), Assumption::Vault, what);
-    // The task may have inherited the block.
-    for owner in [group, ""] {
-        changes.leave_out(
-            JobSettingPath::new(owner, "vault"),
-            Some(&Assumption::Vault),
-            what,
-        );
-    }
+    changes.assume(setting_path.join("vault"), Assumption::Vault, what);
     if task["Vault"]["Env"] != false {
         if !task["Env"].is_object() {
             task["Env"] = json!({});

@@ -162,8 +162,8 @@ impl JobsOnCluster {
         let ports = list(&group["Networks"][0], "ReservedPorts").iter();
         let ports = ports.filter(|port| self.is_closed_port(port["Value"].as_u64().unwrap_or(0)));
         let closed = Vec::from_iter(ports.map(|port| port["Label"].clone()));
-        let mut leave_out = |owner: &mut Value, place: &str| {
-            for (index, service) in list_mut(owner, "Services").iter_mut().enumerate() {
+        let mut leave_out = |owner: &mut Value| {
+            for service in list_mut(owner, "Services") {
                 let is_closed = |asks: &Value| closed.contains(&asks["PortLabel"]);
                 let checks = list(service, "Checks");
                 if !checks.is_empty() && (is_closed(service) || checks.iter().any(is_closed)) {
@@ -172,22 +172,13 @@ impl JobsOnCluster {
                         "service `{name}`: its checks are left out, because ports from {FIRST_CLOSED_PORT} on \
                          cannot be reached without `--job-network open`"
                     );
-                    let scope = JobSettingPath::new(place, &format!("service[{index}]"));
-                    changes.replace_within(
-                        scope,
-                        setting_path.clone(),
-                        Assumption::Check(name),
-                        what,
-                    );
+                    changes.assume(setting_path.clone(), Assumption::Check(name), what);
                     remove_fields(service, &["Checks"]);
                 }
             }
         };
-        leave_out(group, setting_path.owner());
-        for task in list_mut(group, "Tasks") {
-            let place = format!("{}.{}", setting_path.owner(), text(task, "Name"));
-            leave_out(task, &place);
-        }
+        leave_out(group);
+        list_mut(group, "Tasks").iter_mut().for_each(leave_out);
     }
 
     /// Changes the ID of a job if it is already used in its namespace.
@@ -276,7 +267,7 @@ impl JobsOnCluster {
             };
             let what = format!("port `{label}`: {value} {why}, so it gets a free one");
             let setting_path = JobSettingPath::new(&place, &format!("network.port.{label}.static"));
-            changes.replace(setting_path, Assumption::FreePort(value), what);
+            changes.assume(setting_path, Assumption::FreePort(value), what);
             if port["To"].as_i64().unwrap_or(0) == 0 && port_use != PortUse::AnyPort {
                 port["To"] = json!(value);
             }
@@ -285,9 +276,7 @@ impl JobsOnCluster {
         }
         if port_use == PortUse::CouldMove {
             leave_client_network(&mut group["Tasks"][0], &mut kept_ports, &dynamic);
-            let task = format!("{place}.{}", text(&group["Tasks"][0], "Name"));
-            changes.replace_within(
-                JobSettingPath::new(&task, "config.network_mode"),
+            changes.assume(
                 JobSettingPath::new(&place, "network"),
                 Assumption::Network("host".to_owned()),
                 "the client's network: replaced by a separate one",

@@ -89,15 +89,6 @@ pub(super) fn fit(
         let Some(Value::Array(mounts)) = task.get_mut("VolumeMounts") else {
             continue;
         };
-        for (index, mount) in mounts.iter().enumerate() {
-            if missing.contains_key(text(mount, "Volume")) {
-                let setting_path = JobSettingPath::new(&of_task, &format!("volume_mount[{index}]"));
-                for setting in ["propagation_mode", "selinux_label"] {
-                    let what = "left out, because a Docker volume replaces the volume";
-                    changes.leave_out(setting_path.join(setting), None, what);
-                }
-            }
-        }
         let is_missing = |mount: &mut Value| missing.contains_key(text(mount, "Volume"));
         let others: Vec<Value> = mounts.extract_if(.., is_missing).collect();
         // Tasks without a container that need a volume were already replaced, and the replacement does not
@@ -131,22 +122,6 @@ fn note_missing(
         "host" => Assumption::HostVolume(source.clone()),
         _ => Assumption::Storage(source.clone()),
     };
-    for setting in [
-        "type",
-        "access_mode",
-        "attachment_mode",
-        "mount_options",
-        "sticky",
-    ] {
-        let what = format!("no client has the volume `{source}`, so Nomad does not claim it");
-        // An inventory shows only that the volume exists.
-        let is_answered = setting == "type" || !changes.is_known(&fact);
-        changes.leave_out(
-            setting_path.join(setting),
-            is_answered.then_some(&fact),
-            &what,
-        );
-    }
     if volume["Type"] != "host" {
         if volume["AccessMode"] == "single-node-writer" && count > 1 && volume["PerAlloc"] != true {
             changes.mistake(setting_path.join("access_mode"), format!("only one of the {count} instances can claim the volume `{source}`: use `per_alloc`"));

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use rehearse_nomad::finding::{RunFinding, RunFindingKind};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject};
 
 use super::untested::suspected_substitutes;
-use super::{Diagnosis, RunObservations};
-use crate::accept::{self, ConcernKind, Criteria};
+use super::{Diagnosis, RunObservations, stages};
+use crate::accept::{self, Acceptance, ConcernKind, Criteria};
 use crate::job::ScenarioJob;
 use crate::job::observed::{JobSymptom, RequestFailureCause};
 
@@ -52,7 +52,7 @@ impl Diagnosis {
             JobSymptom::Unplaced => ConcernKind::Unplaced,
             JobSymptom::FailedReload(_) => ConcernKind::FailedReload,
             JobSymptom::LostData(_) => ConcernKind::LostData,
-            JobSymptom::Measure(_) | JobSymptom::Check | JobSymptom::Workload => return None,
+            JobSymptom::Workload => return None,
         })
     }
 }
@@ -87,6 +87,36 @@ fn attach_entries(seen: &RunObservations, job: &ScenarioJob, diagnoses: &mut [Di
     for_all.is_some() && has_waited
 }
 
+/// Takes their entries from the failures of a job that has stopped at an earlier stage than its old version, and returns
+/// a finding that says so. If the old version came up, the change may add an entry: that is how a team accepts that a
+/// job no longer starts here.
+fn mark_regression(
+    seen: &RunObservations,
+    job: &ScenarioJob,
+    criteria: &Criteria,
+    diagnoses: &mut [Diagnosis],
+) -> Option<RunFinding> {
+    let old = job.old_stages.as_ref()?;
+    let stage = stages::of_job(seen, job, diagnoses).lost_stage(old)?;
+    let mut own = Vec::from_iter(diagnoses);
+    own.retain(|found| found.fails() && found.finding.is_about(&job.id));
+    let entry = Acceptance::of(&own.first()?.finding)?;
+
+    let mut text = format!("it got as far as `{stage}`");
+    if old.first_stop().is_some() || criteria.accepted_before_change(&entry) {
+        for found in own {
+            found.is_regression = true;
+            Acceptance::detach_from(&mut found.finding);
+        }
+        text += ", so no entry accepts that it stops earlier";
+    }
+    Some(
+        RunFindingKind::Worse
+            .with(text)
+            .about(RunFindingSubject::Job(job.id.clone())),
+    )
+}
+
 pub(crate) fn take_accepted(
     seen: &RunObservations,
     criteria: &Criteria,
@@ -96,6 +126,9 @@ pub(crate) fn take_accepted(
     // No entry makes the user's own check pass.
     for job in seen.jobs.iter().filter(|_| !seen.has_failed_check) {
         let has_stopped = attach_entries(seen, job, diagnoses);
+        if has_stopped {
+            findings.extend(mark_regression(seen, job, criteria, diagnoses));
+        }
         let accepted = diagnoses.extract_if(.., |found| criteria.accept(&mut found.finding));
         let accepted = Vec::from_iter(accepted.map(|found| found.finding));
         if has_stopped && let Some(first) = accepted.first() {

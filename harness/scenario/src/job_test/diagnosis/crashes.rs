@@ -310,6 +310,7 @@ fn describe_restart(
 pub(super) fn killed_at_timeout(seen: &RunObservations, group: &Group<'_>) -> Option<Diagnosis> {
     let all = attempts(seen, group);
     all.iter()
+        .filter(|attempt| !group.is_from_before_change(attempt.alloc))
         .find_map(|attempt| ignored_signal(group, attempt))
 }
 
@@ -349,7 +350,7 @@ fn ignored_signal(group: &Group<'_>, attempt: &Attempt<'_>) -> Option<Diagnosis>
 /// Returns a warning if a changed job has a `poststart` task whose end was not seen. It may fail later.
 pub(super) fn unfinished_poststart(seen: &RunObservations, group: &Group<'_>) -> Option<Diagnosis> {
     let mut updated = group.iter().filter(|alloc| group.is_updated(alloc));
-    let alloc = updated.next().filter(|_| group.job.is_changed)?;
+    let alloc = updated.next().filter(|_| group.job.old_version.is_some())?;
     let instance = Instance { seen, group, alloc };
     let task = instance.tasks().find(|task| {
         let lifecycle = &task.written["Lifecycle"];

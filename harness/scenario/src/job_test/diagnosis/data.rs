@@ -175,6 +175,7 @@ pub(super) async fn unsaved(
 pub(super) fn lost(seen: &RunObservations, group: &Group<'_>) -> Option<Diagnosis> {
     let in_container = group
         .iter()
+        .filter(|alloc| !group.is_from_before_change(alloc))
         .find_map(|alloc| lost_with_container(&Instance { seen, group, alloc }));
     let (finding, fails) = left_behind(seen, group)
         .into_iter()

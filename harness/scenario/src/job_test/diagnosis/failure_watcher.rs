@@ -284,7 +284,7 @@ impl FailureWatcher {
             let instance = Instance { seen, group, alloc };
             let crash = crashes::first_crash(&instance);
             // The crash of an old version ends its wait soon, and is no news about the change.
-            let is_old_crash = crash.is_some() && group.job.is_baseline && !seen.were_running;
+            let is_old_crash = crash.is_some() && group.is_from_before_change(alloc);
             let suspicion = crash.or_else(|| {
                 instance
                     .suspicion(wait_ms)

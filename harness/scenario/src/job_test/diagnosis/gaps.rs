@@ -323,6 +323,15 @@ fn stop(group: &Group<'_>, alloc: &ReportedAllocation, at_ms: f64) -> Incident {
         fixable(text, remedy, place)
     };
     let time = (at_ms, alloc.ended_ms().or(Some(at_ms)));
+    if group.is_from_before_change(alloc) {
+        let text = format!(
+            "the old version of {} loses requests when it stops",
+            group.title()
+        );
+        return Incident::new(group, cause, time, problem(text), Weight::None)
+            .of(alloc)
+            .excused();
+    }
     Incident::new(group, cause, time, finding, Weight::None).of(alloc)
 }
 

@@ -7,7 +7,6 @@
 mod accepted;
 mod check_restart;
 mod clues;
-mod comparable;
 mod crashes;
 mod data;
 mod failure_watcher;
@@ -16,6 +15,7 @@ mod history;
 mod inspect;
 mod instance;
 mod observe;
+mod observed;
 mod output;
 pub(crate) mod reporting;
 mod requests;
@@ -50,8 +50,10 @@ pub(crate) struct Diagnosis {
     pub(crate) kind: StepFailureKind,
     /// What was seen of the instance, and what it has printed.
     pub(crate) details: Vec<RunFinding>,
-    /// What identifies it in another version of the job, if it can fail a run.
+    /// The way in which the job fails, if it can fail a run.
     symptom: Option<JobSymptom>,
+    /// Whether the old version of the job got further, so that neither an entry nor a substitute excuses it.
+    is_regression: bool,
 }
 
 impl Diagnosis {
@@ -72,6 +74,7 @@ impl Diagnosis {
             kind: StepFailureKind::MistakeInJob,
             details: Vec::new(),
             symptom: None,
+            is_regression: false,
         }
     }
 
@@ -169,6 +172,11 @@ impl<'s> Group<'s> {
 
     fn is_updated(&self, alloc: &ReportedAllocation) -> bool {
         alloc.version > self.first_version
+    }
+
+    /// Returns whether an allocation runs the version from before the change of `--since`, which is not under test.
+    fn is_from_before_change(&self, alloc: &ReportedAllocation) -> bool {
+        self.job.old_version.is_some() && !self.is_updated(alloc)
     }
 
     /// Returns the version of the job that an allocation runs.

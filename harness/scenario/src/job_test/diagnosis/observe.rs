@@ -155,8 +155,9 @@ async fn look_at_jobs(
         seen.read_outputs(context).await;
     }
     let has_crashed = seen.allocations.iter().any(ReportedAllocation::has_crashed);
-    let starts_baseline = !seen.were_running && seen.jobs.iter().any(|job| job.is_baseline);
-    if has_failed || has_crashed || starts_baseline {
+    let starts_old_version =
+        !seen.were_running && seen.jobs.iter().any(|job| job.old_version.is_some());
+    if has_failed || has_crashed || starts_old_version {
         seen.blocked = context.target.blocked_egress().await;
     }
 }

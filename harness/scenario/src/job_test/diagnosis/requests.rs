@@ -59,6 +59,8 @@ pub(super) struct Incident {
     finding: RunFinding,
     details: Vec<RunFinding>,
     weight: Weight,
+    /// Whether the requests that it costs are only shown.
+    is_excused: bool,
 }
 
 impl Incident {
@@ -78,6 +80,14 @@ impl Incident {
             time,
             finding,
             weight,
+            is_excused: false,
+        }
+    }
+
+    pub(super) fn excused(self) -> Self {
+        Self {
+            is_excused: true,
+            ..self
         }
     }
 
@@ -200,17 +210,34 @@ pub(super) fn unexplained_breach(
     sent: &ServiceLoadResult,
 ) -> Option<Diagnosis> {
     let breach = sent.breach.as_ref()?;
-    let (unexplained, explained): (Vec<_>, Vec<_>) = sent
-        .failures
-        .iter()
-        .partition(|failure| blamed(incidents, sent, failure).is_none());
-    let concern = sent
-        .loss
-        .concern(unexplained.iter().filter_map(|failure| failure.error()));
-    if !explained.is_empty() && concern != ConcernKind::WrongResponse {
+    let mut unexplained = Vec::new();
+    let (mut has_explained, mut has_excused) = (false, false);
+    for failure in &sent.failures {
+        match blamed(incidents, sent, failure) {
+            Some(incident) if incident.is_excused => has_excused = true,
+            Some(_) => has_explained = true,
+            None => unexplained.push(failure),
+        }
+    }
+    let errors = unexplained.iter().filter_map(|failure| failure.error());
+    let concern = sent.loss.concern(errors.clone());
+    if has_explained && concern != ConcernKind::WrongResponse
+        || has_excused && unexplained.is_empty()
+    {
         return None;
     }
 
+    let text = if has_excused {
+        let why = errors.clone().next().map(ToString::to_string);
+        format!(
+            "{} to `{}` failed, apart from those that the old version lost when it stopped: {}",
+            counted(unexplained.len(), "request"),
+            sent.to.service.name,
+            why.as_deref().unwrap_or("it had no healthy instance")
+        )
+    } else {
+        breach.what.clone()
+    };
     let kind = if breach.timed {
         StepFailureKind::NoAnswer
     } else {
@@ -219,7 +246,7 @@ pub(super) fn unexplained_breach(
     Some(Diagnosis {
         kind,
         symptom: Some(JobSymptom::Requests(concern)),
-        ..Diagnosis::new(&sent.to.service.job, problem(&breach.what), true)
+        ..Diagnosis::new(&sent.to.service.job, problem(text), true)
     })
 }
 
@@ -261,8 +288,8 @@ pub(super) fn explain<'i>(
                 continue;
             };
             let weight = match sent.breach {
-                Some(_) => Weight::Fails,
-                None => Weight::Warns,
+                Some(_) if !incident.is_excused => Weight::Fails,
+                _ => Weight::Warns,
             };
             add(incident, weight, Some(failure));
         }

@@ -1,9 +1,7 @@
 //! Reads from the events of each task how far it has got.
 
-use std::collections::BTreeSet;
-
 use super::instance::{Instance, InstanceTask};
-use super::{Group, RunObservations};
+use super::{Diagnosis, RunObservations};
 use crate::job::ScenarioJob;
 use crate::job::adapt::is_stand_in;
 use crate::job::adapt::json::{count, tasks, text};
@@ -14,11 +12,17 @@ use crate::job::stage::{JobStages, TaskProgress, TaskStage};
 pub(super) fn of_job(
     seen: &RunObservations,
     job: &ScenarioJob,
-    groups: &[&Group<'_>],
-    symptoms: &BTreeSet<JobSymptom>,
+    diagnoses: &[Diagnosis],
 ) -> JobStages {
+    let mut groups = seen.groups();
+    groups.retain(|group| group.job.id == job.id);
+    let own = diagnoses
+        .iter()
+        .filter(|found| found.fails() && found.finding.is_about(&job.id));
+    let symptoms = Vec::from_iter(own.filter_map(|found| found.symptom.as_ref()));
+
     let mut stages = JobStages::default();
-    for group in groups {
+    for group in &groups {
         let is_unready = symptoms
             .iter()
             .any(|symptom| matches!(symptom, JobSymptom::Unready(name, _) if name == group.name));
@@ -52,15 +56,14 @@ fn add_instance(stages: &mut JobStages, instance: &Instance<'_>, is_unready: boo
     let is_ready = group
         .ready_ms(alloc, seen.end_ms)
         .is_some_and(|ready_ms| !instance.has_crashed_after(ready_ms));
-    let is_rolled_out = group.is_updated(alloc) && !seen.has_failed_for(&group.job.id);
     // Health belongs to the allocation. If no task has an error, each one that runs may be the cause.
     let is_unhealthy = is_unready && !instance.tasks().any(|task| task.has_error());
 
     for task in instance.tasks() {
-        let stage = match (is_ready, is_rolled_out) {
-            (true, true) => TaskStage::RolledOut,
-            (true, false) => TaskStage::Healthy,
-            (false, _) => task.stage(),
+        let stage = if is_ready {
+            TaskStage::Healthy
+        } else {
+            task.stage()
         };
         let has_stopped =
             !is_ready && (task.has_error() || is_unhealthy && stage == TaskStage::Started);

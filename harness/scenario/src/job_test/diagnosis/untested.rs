@@ -29,7 +29,7 @@ pub(crate) fn take_untested(
             continue;
         };
         let suspects = suspects(seen, job);
-        if suspects.is_empty() {
+        if suspects.is_empty() || first.is_regression {
             continue;
         }
         diagnoses.retain(|found| !is_own(found));

@@ -2,28 +2,21 @@
 
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 
-use super::comparison::Relation;
 use super::outcome::{JobOutcomes, JobResult};
 use crate::job::JobTestMode;
 use crate::report::{Report, Verdict, distinct};
 
-/// Returns each annotation with its level. Only a job that has failed, and did not before, gets an error.
+/// Returns each annotation with its level. Only a job that has failed gets an error.
 pub fn annotations(outcomes: &JobOutcomes, reports: &[Report]) -> Vec<(&'static str, RunFinding)> {
     let mut all = Vec::new();
     for outcome in &outcomes.jobs {
-        let level = match outcomes.verdict_of(outcome) {
+        let level = match outcome.verdict() {
             _ if outcomes.mode != JobTestMode::JobTest => continue,
             Verdict::Failed => "error",
-            Verdict::Inconclusive => "warning",
-            _ if outcome.is_untested_change() || outcome.is_skipped() => "warning",
-            Verdict::Passed | Verdict::Skipped => continue,
+            Verdict::Inconclusive | Verdict::Skipped => "warning",
+            Verdict::Passed => continue,
         };
-        all.extend(
-            outcome
-                .annotations()
-                .into_iter()
-                .map(|finding| (level, finding)),
-        );
+        all.extend(outcome.annotation().map(|finding| (level, finding)));
     }
     for kind in [
         RunFindingKind::Cause,
@@ -42,7 +35,6 @@ pub fn annotations(outcomes: &JobOutcomes, reports: &[Report]) -> Vec<(&'static 
                 (RunFindingKind::Warning, _) => "warning",
                 (RunFindingKind::Cause | RunFindingKind::Problem, None) => "error",
                 (_, None) => continue,
-                (_, Some(outcome)) if outcome.is(Relation::NoWorse) => continue,
                 (_, Some(outcome)) if outcome.result() == JobResult::Failed => "error",
                 (_, Some(_)) => "warning",
             };

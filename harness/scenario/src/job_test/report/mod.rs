@@ -1,7 +1,7 @@
 //! The result of `rehearse job test` and `rehearse run app`: one row for each job, and then what to change.
 
 mod annotations;
-mod comparison;
+mod baseline;
 mod outcome;
 mod row;
 #[cfg(test)]
@@ -13,10 +13,9 @@ use rehearse_nomad::finding::{RunFinding, RunFindingKind, to_notes};
 use serde_json::{Value, json};
 
 pub use self::annotations::annotations;
-use self::comparison::Relation;
-pub use self::outcome::{ChangeCriteria, ChangeSinceCommit, JobOutcomes};
+pub use self::outcome::JobOutcomes;
 use self::outcome::{JobOutcome, JobResult};
-use self::row::{did_not_run, names, short_name};
+use self::row::{SKIPPED, names, short_name};
 use self::trial::Evidence;
 use crate::job::JobTestMode;
 use crate::plural::counted;
@@ -46,13 +45,7 @@ impl<'r> JobTestTable<'r> {
             return None;
         }
         let mut rows = Vec::from_iter(&outcomes.jobs);
-        rows.sort_by_key(|row| {
-            (
-                std::cmp::Reverse(row.result()),
-                row.is(Relation::NoWorse),
-                &row.job,
-            )
-        });
+        rows.sort_by_key(|row| (std::cmp::Reverse(row.result()), &row.job));
         let reports = Vec::from_iter(reports.iter().filter(|run| !run.not_run));
         let mut shown = Vec::from_iter(rows.iter().filter_map(|row| row.reason()));
         let mut remarks = Vec::new();
@@ -122,15 +115,7 @@ impl<'r> JobTestTable<'r> {
                 counts.push(format!("{count} {result}"));
             }
         }
-        match self
-            .rows
-            .iter()
-            .filter(|row| row.is(Relation::NoWorse))
-            .count()
-        {
-            0 => counts.join(", "),
-            same => format!("{} ({same} no worse than before)", counts.join(", ")),
-        }
+        counts.join(", ")
     }
 
     fn engine_label(&self) -> &'r str {
@@ -141,8 +126,7 @@ impl<'r> JobTestTable<'r> {
 
     fn rows_with(&self, verdict: Verdict) -> Vec<&'r JobOutcome> {
         let rows = self.rows.iter().copied();
-        rows.filter(|row| self.outcomes.verdict_of(row) == verdict)
-            .collect()
+        rows.filter(|row| row.verdict() == verdict).collect()
     }
 
     /// Returns the table for the page of these runs, each of which has the address of its own page if there is one.
@@ -157,31 +141,14 @@ impl<'r> JobTestTable<'r> {
 
     /// Returns the colour, the result and its subject, for the top of each output. It is green only if all jobs have passed.
     pub(crate) fn headline(&self) -> (Verdict, &'static str, String) {
-        let untested = Vec::from_iter(
-            self.rows
-                .iter()
-                .copied()
-                .filter(|row| row.is_untested_change()),
-        );
-        let verdicts = self.rows.iter().map(|row| self.outcomes.verdict_of(row));
+        let verdicts = self.rows.iter().map(|row| row.verdict());
         let worst = verdicts.max().unwrap_or(Verdict::Passed);
         let jobs = names(&self.rows_with(worst));
-        match (worst, untested.is_empty()) {
-            (Verdict::Failed, true) => (worst, "failed", jobs),
-            (Verdict::Failed, false) => (
-                worst,
-                "failed",
-                format!("{jobs}; {}", did_not_run(&untested)),
-            ),
-            (_, false) => (Verdict::Inconclusive, "not tested", did_not_run(&untested)),
-            (Verdict::Inconclusive, true) => (worst, "not tested", jobs),
-            (Verdict::Skipped, true) => {
-                let mut rows = self.rows_with(worst);
-                let excuse = rows.first().and_then(|row| row.excuse());
-                rows.retain(|row| row.excuse() == excuse);
-                (worst, excuse.unwrap_or("not tested"), names(&rows))
-            }
-            (Verdict::Passed, true) => {
+        match worst {
+            Verdict::Failed => (worst, "failed", jobs),
+            Verdict::Inconclusive => (worst, "not tested", jobs),
+            Verdict::Skipped => (worst, SKIPPED, jobs),
+            Verdict::Passed => {
                 let mut passed = self.rows_with(worst);
                 passed.retain(|row| row.result() == JobResult::Passed);
                 match passed[..] {
@@ -206,28 +173,6 @@ impl<'r> JobTestTable<'r> {
         (self.outcomes.mode == JobTestMode::JobTest).then_some(line)
     }
 
-    fn hints(&self) -> Vec<String> {
-        let mut hints = Vec::new();
-        if self.outcomes.mode != JobTestMode::JobTest {
-            return hints;
-        }
-        let mut lacking = self.rows_with(Verdict::Inconclusive);
-        lacking.retain(|row| row.now.evidence == Evidence::Unproven || row.now.has_failed());
-        // A changed job has a narrower way out.
-        lacking.retain(|row| row.untested.is_empty());
-        let leaves_a_job = lacking.len() < self.rows.len();
-        if !lacking.is_empty() && leaves_a_job {
-            let options = lacking
-                .iter()
-                .map(|row| format!("--skip-job {}", escape::shell(&row.job)));
-            hints.push(format!(
-                "hint: to leave out what cannot run here, add `{}`",
-                Vec::from_iter(options).join(" ")
-            ));
-        }
-        hints
-    }
-
     /// Returns an object for each job.
     pub fn json(&self) -> Vec<Value> {
         let mut objects = Vec::new();
@@ -235,11 +180,8 @@ impl<'r> JobTestTable<'r> {
             objects.push(json!({
                 "job": row.job,
                 "result": row.result(),
-                "no_worse_than_before": row.is(Relation::NoWorse),
-                "untested_change": row.is_untested_change(),
                 "engine_label": self.engine_label(),
                 "runs": Vec::from_iter(row.now.runs.iter().map(|run| &run.scenario)),
-                "untested": Vec::from_iter(row.untested.iter().map(|part| &part.finding)),
                 "reason": row.reason(),
                 "accepted": Vec::from_iter(row.now.all(RunFindingKind::Accepted)),
                 "advice": row.now.all(RunFindingKind::Advice).next(),
@@ -252,7 +194,7 @@ impl<'r> JobTestTable<'r> {
     /// Returns a test suite with a test case for each job.
     pub fn junit(&self) -> String {
         let cases = self.rows.iter().map(|row| {
-            let verdict = self.outcomes.counts_as(row);
+            let verdict = row.counts_as();
             let verdict = verdict.filter(|_| row.result() != JobResult::Accepted);
             let cells = row.cells(true);
             crate::report::junit::JunitCase {
@@ -263,6 +205,7 @@ impl<'r> JobTestTable<'r> {
                 reason: format!("{}: {}", cells[1], cells[3]),
                 output: [
                     row.lines_below(usize::MAX),
+                    to_notes(row.now.all(RunFindingKind::Advice)),
                     to_notes(row.now.all(RunFindingKind::Accepted)),
                 ]
                 .concat(),
@@ -317,7 +260,7 @@ impl<'r> JobTestTable<'r> {
         table: fn(&[&str], &[Vec<String>]) -> String,
     ) -> String {
         // A pull request gets what is new. Its new assumptions are among the warnings.
-        let is_brief = !is_verbose && self.outcomes.is_about_change();
+        let is_brief = !is_verbose && self.outcomes.is_about_change;
         let shown_max = if is_brief { BRIEF_MAX } else { usize::MAX };
 
         let mut lines = Vec::new();
@@ -339,7 +282,12 @@ impl<'r> JobTestTable<'r> {
             lines.extend(assumptions::lines(&assumed));
         }
         lines.extend(self.tested());
-        lines.extend(self.hints());
+        let block = baseline::block(self.outcomes);
+        if !block.is_empty() {
+            lines.extend([String::new(), baseline::INTRODUCTION.to_owned()]);
+            lines.extend(block);
+            lines.push(String::new());
+        }
         let failed = self
             .reports
             .iter()
@@ -385,24 +333,16 @@ impl<'r> JobTestTable<'r> {
                 );
             }
         }
-        for row in &self.rows {
-            for part in row
-                .about_change()
-                .filter(|part| Some(*part) != row.reason())
-            {
-                text += &format!("\n- {}", escape::markdown(&part.text));
-            }
-        }
-        for row in self.rows.iter().filter(|row| row.reason().is_some()) {
-            for advice in row.now.all(RunFindingKind::Advice).take(1) {
-                text += &format!("\n- {}", escape::markdown(&advice.to_string()));
-            }
-        }
-        for hint in self.hints() {
-            text += &format!("\n- {}", escape::markdown(&hint));
-        }
         for (sentence, _) in assumptions::grouped(&self.assumptions) {
             text += &format!("\n- assumed: {}", escape::markdown(&sentence));
+        }
+        let block = baseline::block(self.outcomes);
+        if !block.is_empty() {
+            text += &format!(
+                "\n\n{}\n```hcl\n{}\n```",
+                baseline::INTRODUCTION,
+                escape::joined(&block)
+            );
         }
         text + "\n\n"
     }
@@ -451,12 +391,12 @@ impl<'r> JobTestTable<'r> {
             );
         }
         assumed += &preformatted(&assumptions::answers(&self.assumptions));
-        let remarks = list(
-            self.tested()
-                .iter()
-                .chain(&self.remarks)
-                .chain(&self.hints()),
-        );
+        let block = baseline::block(self.outcomes);
+        if !block.is_empty() {
+            let introduction = escaped_with_code(baseline::INTRODUCTION);
+            html += &format!("<p>{introduction}</p>\n{}", preformatted(&block));
+        }
+        let remarks = list(self.tested().iter().chain(&self.remarks));
         html += &tables::section("Remarks", &remarks);
         html += &tables::section("Assumptions", &assumed);
         html + &tables::section("Other runs", &others)

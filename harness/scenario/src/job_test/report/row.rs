@@ -2,13 +2,14 @@
 
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 
-use super::comparison::{Relation, got_as_far_as};
-use super::outcome::{ChangeSinceCommit, JobOutcome, JobResult};
+use super::outcome::{JobOutcome, JobResult};
 use super::trial::Evidence;
 use crate::accept::{Acceptance, ConcernKind};
 use crate::plural::counted;
 use crate::report::Report;
 use crate::report::text::{accepted_entries, details_of_job};
+
+pub(super) const SKIPPED: &str = "changed, but skipped";
 
 impl JobOutcome {
     pub(super) fn cells(&self, with_reason: bool) -> Vec<String> {
@@ -16,15 +17,22 @@ impl JobOutcome {
             Some(reason) if with_reason => vec![reason.text.clone()],
             _ => self.details(),
         };
-        if self.now.has_failed() && self.now.evidence != Evidence::Rejected {
-            let stop = self.now.observed.stages.first_stop();
-            details.splice(0..0, stop.map(got_as_far_as));
+        if self.now.has_failed()
+            && let Some(stage) = self.now.stop
+        {
+            details.insert(0, format!("it got as far as `{stage}`"));
         }
-        details.splice(0..0, self.excuse().map(str::to_owned));
+        if self.is_skipped {
+            details.insert(0, SKIPPED.to_owned());
+        }
         details.extend(accepted_entries(self.now.all(RunFindingKind::Accepted)));
 
-        let mut runs = Vec::from_iter(self.now.runs.iter().map(|run| short_name(run)));
-        runs.dedup();
+        let mut runs = Vec::new();
+        for name in self.now.runs.iter().map(|run| short_name(run)) {
+            if !runs.contains(&name) {
+                runs.push(name);
+            }
+        }
         if self.now.evidence == Evidence::Rejected {
             runs.push("check");
         }
@@ -38,60 +46,27 @@ impl JobOutcome {
 
     /// Returns why it has not passed.
     pub(super) fn reason(&self) -> Option<&RunFinding> {
-        let now = &self.now;
-        let reason = now.reason.as_ref().or(self.about_change().next());
-        reason.or(now.unconfirmed.as_ref())
-    }
-
-    /// Returns why it does not count for the exit code, or not all of its change does.
-    pub(super) fn excuse(&self) -> Option<&'static str> {
-        if self.is_skipped() {
-            Some("changed, but skipped")
-        } else if self.is_confirmed() {
-            Some("confirmed by `--fact`")
-        } else {
-            match self.relation()? {
-                Relation::Worse => None,
-                Relation::NoWorse => Some("no worse than before"),
-                Relation::NewJob => Some("new job"),
-                Relation::NewSubstitute => Some("needs a new substitute"),
-            }
-        }
-    }
-
-    /// Returns a finding for each part of its change that no run has tested.
-    pub(super) fn about_change(&self) -> impl Iterator<Item = &RunFinding> {
-        let rejection = match &self.change {
-            ChangeSinceCommit::Skipped(rejection) => rejection.as_ref(),
-            _ => None,
-        };
-        let untested = self.untested.iter().map(|part| &part.finding);
-        untested.chain(rejection)
+        self.now.reason.as_ref().or(self.now.unconfirmed.as_ref())
     }
 
     fn details(&self) -> Vec<String> {
         let now = &self.now;
-        let places = self.about_change().filter_map(|part| part.places.first());
-        let mut details = Vec::from_iter(places.take(1).map(ToString::to_string));
+        let place = now.reason.as_ref().and_then(|cause| cause.places.first());
+        let place = Vec::from_iter(place.map(ToString::to_string));
         match (now.evidence, &now.reason) {
-            _ if matches!(
-                self.change,
-                ChangeSinceCommit::Skipped(_) | ChangeSinceCommit::Unfollowed(_)
-            ) =>
-            {
-                return details;
-            }
+            _ if self.is_skipped => return place,
+            (Evidence::Unproven | Evidence::Abandoned, _) if now.runs.is_empty() => return place,
             (Evidence::Works | Evidence::Unproven, _) => {}
             (Evidence::NotRun, _) if now.has_started => {
                 return vec!["one of its runs did not take place".to_owned()];
             }
             (Evidence::Pending | Evidence::NotRun, _) => return vec!["not run".to_owned()],
             (Evidence::Abandoned, _) => return vec!["did not run to its end".to_owned()],
-            (_, Some(cause)) => {
-                return Vec::from_iter(cause.places.first().map(ToString::to_string));
-            }
+            (_, Some(_)) => return place,
             (_, None) => return vec!["the run ended for another reason".to_owned()],
         }
+
+        let mut details = Vec::new();
         // The pause of a stand-in would mean nothing.
         match now.stand_ins().count() {
             0 => details.extend(
@@ -129,20 +104,13 @@ impl JobOutcome {
         let problems = runs.flat_map(|run| run.all(RunFindingKind::Problem));
         let other_problems =
             problems.filter(|other| *other != reason && other.jobs().all(|job| job == self.job));
-        let comparison = self.comparison.iter().map(|comparison| &comparison.finding);
-        // The reason already says why a job has not started.
-        let untested = self
-            .about_change()
-            .filter(|part| *part != reason && (self.now.has_started || part.remedy.is_some()));
         // A job that has not started has its stand-ins among the possible causes.
         let unproven = self.now.all(RunFindingKind::Unproven);
         let unproven = unproven.filter(|other| *other != reason && !self.now.has_failed());
         let others = other_problems
             .take(max / 2)
             .chain(unproven.take(max))
-            .chain(comparison)
-            .chain(untested.take(max))
-            .chain(self.now.all(RunFindingKind::Advice).take(1));
+            .chain(self.now.all(RunFindingKind::Worse));
         lines.extend(others.map(|other| format!("    {other}")));
         lines
     }
@@ -173,39 +141,18 @@ impl JobOutcome {
         lines
     }
 
-    /// Returns why it has not passed, each with its file as the last place.
-    pub(super) fn annotations(&self) -> Vec<RunFinding> {
-        // If it has not started, the reason says more than the changed line.
-        let has_own_reason = !self.now.has_started && self.now.reason.is_some();
-        let mut all = Vec::from_iter(self.about_change().filter(|_| !has_own_reason).cloned());
-        if all.is_empty() && !self.is_skipped() {
-            all.push(self.annotation());
-        }
-        for finding in &mut all {
-            finding.places.extend(self.file.clone());
-        }
-        all
-    }
-
-    fn annotation(&self) -> RunFinding {
+    /// Returns why it has not passed, with its file as the last place.
+    pub(super) fn annotation(&self) -> Option<RunFinding> {
         let mut finding = match &self.now.reason {
             Some(reason) => reason.clone(),
+            None if self.is_skipped => return None,
             None => RunFindingKind::Doubt
                 .with(self.details().join("; "))
                 .of_job(&self.job),
         };
-        if self.is_untested_change() {
-            finding = finding.after(format_args!("{}: ", did_not_run(&[self])));
-        }
-        finding
+        finding.places.extend(self.file.clone());
+        Some(finding)
     }
-}
-
-/// Says of changed jobs that they are not tested.
-pub(super) fn did_not_run(jobs: &[&JobOutcome]) -> String {
-    let has_run_partly = jobs.iter().any(|job| job.now.has_run_a_program());
-    let how_far = if has_run_partly { " in full" } else { "" };
-    format!("the change to {} did not run{how_far}", names(jobs))
 }
 
 pub(super) fn names(jobs: &[&JobOutcome]) -> String {

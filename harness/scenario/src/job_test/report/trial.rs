@@ -1,14 +1,12 @@
-//! What the runs have shown about one version of a job.
+//! What the runs have shown about a job.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 
-use crate::accept::{self, Criteria};
-use crate::job::adapt::{JobCoverage, STAND_INS};
-use crate::job::observed::{JobSymptom, ObservedJob, signature};
-use crate::job::stage::{JobStages, TaskStage};
+use crate::accept::{self, Acceptance, ConcernKind, Criteria};
+use crate::job::adapt::STAND_INS;
+use crate::job::stage::TaskStage;
 use crate::job_test::diagnosis::reporting::attach_entry;
 use crate::report::{Report, Verdict, assumptions};
 use crate::scenario::JOB_START;
@@ -44,13 +42,12 @@ pub(super) struct Trial {
     pub(super) runs: Vec<Arc<Report>>,
     /// What these runs have found about it.
     pub(super) findings: Vec<RunFinding>,
-    pub(super) observed: ObservedJob,
+    /// The earliest stage at which one of its tasks has stopped.
+    pub(super) stop: Option<TaskStage>,
     /// Why it does not pass with `--strict` or `--require-requests`.
     pub(super) unconfirmed: Option<RunFinding>,
     /// Whether this version has come up in any run.
     pub(super) has_started: bool,
-    /// How much of it these runs have tested.
-    pub(super) coverage: JobCoverage,
 }
 
 impl Trial {
@@ -71,19 +68,51 @@ impl Trial {
         }
     }
 
-    pub(super) fn rejected(reason: RunFinding) -> Self {
-        let remedy = reason.remedy.as_deref().unwrap_or_default();
-        let error = reason.text.strip_suffix(remedy).unwrap_or(&reason.text);
-        let observed = ObservedJob {
-            errors: [signature(error.trim_end_matches([' ', ';', ':']))].into(),
-            stages: JobStages::rejected(),
-            ..ObservedJob::default()
-        };
+    fn rejected(reason: RunFinding) -> Self {
         Self {
             evidence: Evidence::Rejected,
-            observed,
             reason: Some(reason),
             ..Self::default()
+        }
+    }
+
+    /// Returns the result of a changed input that no run reads.
+    pub(super) fn unread(name: &str, reason: RunFinding, criteria: &Criteria) -> Self {
+        let mut reason = ConcernKind::Unread.of(name).with(reason);
+        if criteria.accept(&mut reason) {
+            return Self {
+                evidence: Evidence::Abandoned,
+                findings: vec![reason],
+                ..Self::default()
+            };
+        }
+        Self {
+            evidence: Evidence::Unproven,
+            findings: accept::advice(std::slice::from_ref(&reason)),
+            reason: Some(reason),
+            ..Self::default()
+        }
+    }
+
+    /// Applies to a job whose old version was valid. An entry from before the change does not accept that it is not.
+    pub(super) fn despite_valid_old_version(self, criteria: &Criteria) -> Self {
+        let is_lasting = |entry: Acceptance| {
+            entry.kind == ConcernKind::Invalid && criteria.accepted_before_change(&entry)
+        };
+        let Some(mut reason) = self
+            .all(RunFindingKind::Accepted)
+            .find(|found| Acceptance::of(found).is_some_and(is_lasting))
+            .cloned()
+        else {
+            return self;
+        };
+
+        reason.kind = RunFindingKind::Problem;
+        Acceptance::detach_from(&mut reason);
+        let worse = RunFindingKind::Worse.with("it was valid, so no entry accepts that it is not");
+        Self {
+            findings: vec![worse],
+            ..Self::rejected(reason)
         }
     }
 
@@ -94,10 +123,11 @@ impl Trial {
             return None;
         }
         let findings = run.findings.iter().filter(|found| found.is_about(job));
+        let observed = run.observed.get(job).cloned().unwrap_or_default();
         let mut trial = Self {
             runs: vec![Arc::clone(run)],
             findings: findings.cloned().collect(),
-            observed: run.observed.get(job).cloned().unwrap_or_default(),
+            stop: observed.stages.first_stop(),
             unconfirmed: run
                 .all(RunFindingKind::Unconfirmed)
                 .find(|found| found.jobs().all(|other| other == job))
@@ -117,7 +147,7 @@ impl Trial {
             } else {
                 Evidence::Works
             };
-            trial.has_started = !(is_start && trial.observed.has_next);
+            trial.has_started = !(is_start && observed.has_next);
         } else {
             let of_run = run
                 .all(RunFindingKind::Cause)
@@ -130,37 +160,9 @@ impl Trial {
                 Some(_) if run.verdict == Verdict::Failed => Evidence::Fails,
                 Some(_) => Evidence::Inconclusive,
             };
-            if trial.evidence == Evidence::Fails && !run.observed.contains_key(job) {
-                trial.observed.symptoms = trial.mistakes_before_start();
-            }
-            trial.has_started = trial.evidence == Evidence::Fails
-                && (!trial.is_down() || trial.observed.was_updated_and_healthy);
-        }
-        if trial.has_started {
-            trial.coverage.clone_from(&trial.observed.coverage);
+            trial.has_started = trial.evidence == Evidence::Fails && !trial.is_down();
         }
         Some(trial)
-    }
-
-    /// If all jobs have mistakes, their run ends before it observes anything.
-    fn mistakes_before_start(&self) -> BTreeSet<JobSymptom> {
-        let causes = self.all(RunFindingKind::Cause);
-        let mistakes = causes.chain(self.all(RunFindingKind::Problem));
-        mistakes
-            .map(|mistake| JobSymptom::Error(signature(&mistake.text)))
-            .collect()
-    }
-
-    /// Makes the trial of a start that of the old version. The assumptions of that run are about the new one.
-    pub(super) fn of_old_version(mut self) -> Self {
-        if self.observed.has_next && self.evidence <= Evidence::Unproven {
-            self.has_started = true;
-            self.evidence = match self.observed.first_stand_ins {
-                0 => Evidence::Works,
-                _ => Evidence::Unproven,
-            };
-        }
-        self
     }
 
     /// Takes another run into account.
@@ -170,7 +172,6 @@ impl Trial {
         }
         self.has_started |= other.has_started;
         self.unconfirmed = self.unconfirmed.take().or(other.unconfirmed);
-        self.coverage.add(other.coverage);
         if self.evidence <= Evidence::Unproven {
             self.runs.extend(other.runs);
             self.runs.sort_by_key(|run| run.scenario != JOB_START);
@@ -200,19 +201,6 @@ impl Trial {
         self.evidence >= Evidence::Excused
     }
 
-    pub(super) fn has_run_a_program(&self) -> bool {
-        self.has_started && self.coverage.has_run_any_task()
-            || self.observed.stages.first_stop() >= Some(TaskStage::Started)
-    }
-
-    /// Returns whether its runs have come to their end.
-    pub(super) fn has_result(&self) -> bool {
-        !matches!(
-            self.evidence,
-            Evidence::Pending | Evidence::NotRun | Evidence::Inconclusive
-        )
-    }
-
     /// Returns whether it has not passed the run that starts it.
     pub(super) fn has_failed_to_start(&self) -> bool {
         self.evidence >= Evidence::Abandoned && self.runs.iter().any(|run| run.starts_jobs())
@@ -222,62 +210,5 @@ impl Trial {
     fn is_down(&self) -> bool {
         let only_starts = self.runs.iter().all(|run| run.scenario == JOB_START);
         self.has_failed() && (only_starts || self.all(RunFindingKind::Down).next().is_some())
-    }
-
-    /// Returns the scenario that the old version must run for a comparison; `None` if its start shows enough.
-    pub(super) fn scenario_to_compare(&self, old_start: &Self) -> Option<&str> {
-        let scenario = match self.evidence {
-            Evidence::Unproven => JOB_START,
-            Evidence::Excused | Evidence::Fails => &self.runs.first()?.scenario,
-            Evidence::Rejected if old_start.evidence == Evidence::Pending => JOB_START,
-            _ => return None,
-        };
-        let is_known = match old_start.evidence {
-            Evidence::Works => {
-                scenario == JOB_START
-                    || self.observed.fails_where_old_started
-                    || self.needs_new_substitute(old_start)
-            }
-            Evidence::Unproven => scenario == JOB_START || self.is_down(),
-            _ => old_start.has_failed(),
-        };
-        (!is_known).then_some(scenario)
-    }
-
-    /// Returns whether a substitute that the old version did not get may be what keeps it from passing.
-    pub(super) fn needs_new_substitute(&self, old: &Self) -> bool {
-        match self.evidence {
-            Evidence::Excused => !self.observed.suspects.is_subset(&old.observed.substitutes),
-            Evidence::Unproven => {
-                old.evidence == Evidence::Works
-                    || self.observed.last_stand_ins > old.observed.first_stand_ins
-            }
-            _ => false,
-        }
-    }
-
-    /// Returns whether its file has a mistake that keeps it from being placed, and that the old one did not have.
-    pub(super) fn has_new_mistake(&self, old: &Self) -> bool {
-        let mut new = self.observed.symptoms.difference(&old.observed.symptoms);
-        old.evidence != Evidence::Rejected
-            && new.any(|symptom| matches!(symptom, JobSymptom::Error(_)))
-    }
-
-    /// Two failures of which nothing is known are not the same.
-    pub(super) fn has_same_symptoms(&self, old: &Self) -> bool {
-        let symptoms = self.symptoms();
-        !symptoms.is_empty() && symptoms.is_subset(&old.symptoms())
-    }
-
-    /// Returns what is the same for the same mistake in another version.
-    fn symptoms(&self) -> BTreeSet<JobSymptom> {
-        let ObservedJob {
-            errors, symptoms, ..
-        } = &self.observed;
-        if self.is_down() && !errors.is_empty() {
-            errors.iter().cloned().map(JobSymptom::Error).collect()
-        } else {
-            symptoms.clone()
-        }
     }
 }

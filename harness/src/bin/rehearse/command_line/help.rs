@@ -238,7 +238,7 @@ fn with_options_arranged(command: Command, parents: &str) -> Command {
 fn heading(command: &str, option: &str) -> Option<&'static str> {
     match (command, option) {
         ("up", "var") => Some(FROM_TERRAFORM),
-        ("job test", "var" | "var-file" | "allow-host" | "fail-on") => Some(YOUR_JOBS),
+        ("job test", "var" | "var-file" | "allow-host") => Some(YOUR_JOBS),
         _ => {
             let found = HEADINGS.iter().find(|(_, options)| is_in(options, option));
             found.map(|(heading, _)| *heading)

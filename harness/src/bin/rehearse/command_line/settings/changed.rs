@@ -32,9 +32,6 @@ impl ProjectSettings {
                 continue;
             };
             let [before, now] = [&old, &new].map(|entries| innermost(entries, &command, &key));
-            // The position ends with a column.
-            let line = now.and_then(|entry| entry.place.rsplit_once(':'));
-            let place = line.map_or(file.display().to_string(), |(line, _)| line.to_owned());
             let [before, now] =
                 [before, now].map(|entry| entry.map_or(Vec::new(), |entry| entry.values.clone()));
             if before != now
@@ -42,12 +39,7 @@ impl ProjectSettings {
                 && variable(&command, arg)
                     .is_none_or(|name| crate::context::variable(&name).is_none())
             {
-                changed.push(ChangedOption {
-                    key,
-                    before,
-                    now,
-                    place,
-                });
+                changed.push(ChangedOption { key, before, now });
             }
         }
         changed

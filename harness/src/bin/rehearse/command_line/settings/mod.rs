@@ -410,7 +410,8 @@ pub(crate) mod tests {
             ("lint { jobs = [\"a\"] }", "use `job`"),
             ("jobs = [\"a\"]", "`lint { job = ... }`"),
             ("jobs = \"a\"", "`lint { job = ... }`"),
-            ("fail_on = \"worse\"", "`job { fail_on = ... }`"),
+            ("fail_on = \"error\"", "`lint { fail_on = ... }`"),
+            ("job {\n test { fail_on = \"worse\" }\n}", "`accept`"),
             ("region = [\"a\", \"b\"]", "Put it in the blocks"),
         ] {
             let read = settings::read(FILE, text, &Cli::command(), &refused);

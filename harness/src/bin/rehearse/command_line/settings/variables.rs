@@ -54,7 +54,7 @@ mod tests {
             ("WITHIN", "`job { run { timeout = ... } }`"),
             ("ON", "`run { cluster = ... }`"),
             ("JOBS", "`lint { job = ... }`"),
-            ("FAIL_ON", "`job { fail_on = ... }`"),
+            ("FAIL_ON", "`lint { fail_on = ... }`"),
             // They change live clusters, or end all containers.
             ("YES", "confirmation"),
             ("RESTART_ENGINE_WITH", "confirmation"),

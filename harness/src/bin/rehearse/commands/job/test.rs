@@ -30,8 +30,8 @@ use crate::{app, signals};
 /// Test job files on a new cluster: each passes, fails, or is not tested.
 ///
 /// Starts the jobs, and takes them through rollouts, restarts and failures. Their tasks reach only
-/// the cluster. Exit code: 30 if a job failed, else 31 if one was not tested. With `--since`, a job
-/// counts only if it gets less far than before, or fails for certain; see `--fail-on`.
+/// the cluster. Exit code: 30 if a job failed, else 31 if one was not tested. With `--since`, each
+/// changed job is rolled out over its old version, and then one of its allocations is stopped.
 #[derive(clap::Args)]
 #[command(
     after_help = "Example:\n  rehearse job test jobs --since origin/main",
@@ -52,9 +52,6 @@ pub struct JobTestArgs {
     /// Allow `render` in `rehearse.hcl` to run its command on this machine.
     #[arg(long)]
     allow_commands: bool,
-    /// With `--since`, which jobs count for the exit code.
-    #[arg(long, value_enum, default_value_t = FailOn::Worse)]
-    fail_on: FailOn,
     /// Directory for the reports.
     #[arg(long, value_name = "DIR", default_value = "target/rehearsals")]
     report: PathBuf,
@@ -64,14 +61,6 @@ pub struct JobTestArgs {
     target: TargetArgs,
     #[command(flatten)]
     cluster: ClusterArgs,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
-enum FailOn {
-    /// Those that get less far than before, or fail for certain. Use this for a required check.
-    Worse,
-    /// Also each change that did not run, unless `--fact` confirms it.
-    Untested,
 }
 
 /// Turns the option `--job` into the arguments of this command.
@@ -85,7 +74,6 @@ fn as_paths(option: Arg) -> Arg {
         .help(help)
 }
 
-/// `rehearse.hcl` may have a mirror for `--real-packages`, so the value is that of `up`.
 /// Runs the command.
 pub async fn run(args: JobTestArgs, context: &Context) -> Result<ExitCode, Failure> {
     let _lock = runs::prepare_folder(&args.report)?;
@@ -98,7 +86,7 @@ pub async fn run(args: JobTestArgs, context: &Context) -> Result<ExitCode, Failu
     app::show_changes(&watched);
     let needs_no_run = watched.affected().is_some_and(|jobs| jobs.is_empty());
     if needs_no_run && !watched.has_changes_without_run() {
-        return Ok(app::finish_without_run(&watched, &args.report, context));
+        return app::finish_without_run(&watched, &args.report, context);
     }
     watched.keep_affected();
     let mut request = cluster_request(&args, &watched)?;
@@ -108,18 +96,16 @@ pub async fn run(args: JobTestArgs, context: &Context) -> Result<ExitCode, Failu
     };
     let mut secrets = nomad_harness::job_test::add_job_secrets(context.secrets(), Some(&watched));
     supporting_jobs.add_secrets(&mut secrets);
-    let mut jobs = watched.outcomes(&secrets);
-    jobs.criteria = context.criteria();
-    jobs.of_changes.fails_on_untested = args.fail_on == FailOn::Untested;
+    let mut jobs = watched.outcomes(context.criteria());
     let nomad = expected_nomad(&request, &watched, context).await;
     let (version, reads_hcl1) = nomad.clone().unwrap_or((NEWEST, true));
-    watched.add_changes_without_run(&version, reads_hcl1, &mut jobs);
+    watched.add_skipped_jobs(&version, reads_hcl1, &secrets, &mut jobs);
     if needs_no_run {
         let reporter = Reporter::for_jobs(jobs, &args.report, &[], secrets, terminal);
         return terminal::finish(reporter, Ok(Vec::new()), context);
     }
     if nomad.is_some()
-        && let Err(failure) = watched.check_files(&version, reads_hcl1, &mut jobs)
+        && let Err(failure) = watched.check_files(&version, reads_hcl1, &secrets, &mut jobs)
     {
         let reporter = Reporter::for_jobs(jobs, &args.report, &[], secrets, terminal);
         return terminal::finish(reporter, Err(failure), context);
@@ -146,7 +132,7 @@ pub async fn run(args: JobTestArgs, context: &Context) -> Result<ExitCode, Failu
         watched: Some(&watched),
         ..RunOptions::new(&context.host(), &clusters, &reporter)
     };
-    let outcome = app::run_and_compare(&options, runs, terminal).await;
+    let outcome = runs::run_all(&options, runs).await;
     terminal::finish(reporter, outcome, context)
 }
 

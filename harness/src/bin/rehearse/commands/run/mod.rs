@@ -160,7 +160,7 @@ pub async fn run(mut args: RunArgs, context: &Context) -> Result<ExitCode, Failu
     {
         app::show_changes(jobs);
         if jobs.affected().is_some_and(|affected| affected.is_empty()) {
-            return Ok(app::finish_without_run(jobs, &args.report, context));
+            return app::finish_without_run(jobs, &args.report, context);
         }
         runs = nomad_harness::job_test::plan_app(runs, jobs, live);
     }
@@ -384,8 +384,18 @@ async fn run_here(
         ..TerminalPrinter::new(context.format, args.steps)
     };
     let secrets = nomad_harness::job_test::add_job_secrets(context.secrets(), jobs_under_test);
-    let reporter =
-        Reporter::open(&args.report, &runs, secrets, terminal).judging_by(context.criteria());
+    let reporter = match jobs_under_test.filter(|jobs| jobs.has_since()) {
+        Some(jobs) => Reporter::for_jobs(
+            jobs.outcomes(context.criteria()),
+            &args.report,
+            &runs,
+            secrets,
+            terminal,
+        ),
+        None => {
+            Reporter::open(&args.report, &runs, secrets, terminal).judging_by(context.criteria())
+        }
+    };
     let interrupt = signals::interrupt();
     let (mut clusters, agent_files) = match prepare(args, &runs, context).await {
         Ok(prepared) => prepared,
@@ -422,7 +432,7 @@ async fn run_here(
         allow_commands: args.allow_commands,
         ..RunOptions::new(&context.host(), &clusters, &reporter)
     };
-    let outcome = app::run_and_compare(&options, runs, terminal).await;
+    let outcome = runs::run_all(&options, runs).await;
     args.fleet.finish(reporter, outcome, context)
 }
 

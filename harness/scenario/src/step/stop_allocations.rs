@@ -4,27 +4,29 @@ use std::fmt;
 use std::time::Duration;
 
 use rehearse_nomad::client::types::{AllocStub, TaskStatus};
-use rehearse_nomad::poll::PollOutcome;
+use rehearse_nomad::poll::{self, PollOutcome};
 use serde::Serialize;
 use serde_json::json;
 
 use super::write::{Resend, write};
 use super::{Action, StepContext, StepError};
+use crate::failure_kind::StepFailureKind;
 use crate::plural::counted;
 use crate::probe::look::answer;
+use crate::workload::PROXY_DELAY;
 
-const INTERVAL: Duration = Duration::from_millis(250);
+const INTERVAL: Duration = Duration::from_millis(100);
 
 /// The step that stops one allocation of each of a job's groups, and judges the `poststop` tasks that then run.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct PoststopCheck {
+pub struct StopAllocations {
     pub(crate) job: String,
     pub(crate) groups: Vec<String>,
     #[serde(with = "super::seconds")]
     pub(crate) within: Duration,
 }
 
-impl Action for PoststopCheck {
+impl Action for StopAllocations {
     const CHANGES_JOBS: bool = true;
 
     async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
@@ -36,7 +38,10 @@ impl Action for PoststopCheck {
         let mut stopped = Vec::new();
         for group in &self.groups {
             let mut own = all.iter().filter(|alloc| alloc.task_group == *group);
-            stopped.extend(own.find(|alloc| alloc.is_running()));
+            stopped.push(own.find(|alloc| alloc.is_running()).ok_or_else(|| {
+                StepFailureKind::MistakeInJob
+                    .error(format!("`{job}.{group}` has no running allocation to stop"))
+            })?);
         }
         for alloc in &stopped {
             let path = &format!("allocation/{}/stop", alloc.id);
@@ -46,9 +51,11 @@ impl Action for PoststopCheck {
             .await?;
         }
         let within = context.allowed(self.within);
-        let seen = context
-            .wait(within, INTERVAL, what, || self.look(context, &stopped))
-            .await?;
+        let ended = context.wait(within, INTERVAL, what, || self.look(context, &stopped));
+        // An allocation that ends at once still gets requests for this long.
+        let unlisted = poll::hold(context.target.engine().time_scale.exact(PROXY_DELAY));
+        let (seen, ()) = futures::join!(ended, unlisted);
+        let seen = seen?;
         // Nomad replaces an allocation of a system job only with the next evaluation.
         write(context, what, Resend::Always, |api| async move {
             api.evaluate_job(job).await
@@ -62,7 +69,7 @@ impl Action for PoststopCheck {
     }
 }
 
-impl PoststopCheck {
+impl StopAllocations {
     /// Checks that these allocations have ended, and that no task that was still waiting has failed.
     async fn look(&self, context: &StepContext<'_>, stopped: &[&AllocStub]) -> PollOutcome<String> {
         let all = answer!(context.agents.job_allocations(&self.job).await);
@@ -97,8 +104,8 @@ impl PoststopCheck {
     }
 }
 
-impl fmt::Display for PoststopCheck {
+impl fmt::Display for StopAllocations {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "run the `poststop` tasks of `{}`", self.job)
+        write!(f, "stop an allocation of `{}`", self.job)
     }
 }
