@@ -18,6 +18,7 @@ mod number;
 mod operators;
 pub mod order;
 pub mod outdated;
+pub mod pattern;
 mod percent;
 pub mod provenance;
 mod render;

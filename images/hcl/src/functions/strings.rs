@@ -6,6 +6,7 @@ use unicode_segmentation::UnicodeSegmentation as _;
 use super::{Args, Entry, Needs, texts};
 use crate::limits::Size;
 use crate::number::Number;
+use crate::pattern::compile;
 use crate::value::Value;
 
 pub(super) const TABLE: &[Entry] = &[
@@ -42,10 +43,11 @@ pub(super) const TABLE: &[Entry] = &[
         Ok(Value::String(args.text(0)?.to_lowercase()))
     }),
     ("regex", Needs::Everything, |args| {
-        let (regex, text) = (compile(&args.text(0)?)?, args.text(1)?);
+        let pattern = args.text(0)?;
+        let (regex, text) = (compile(&pattern)?, args.text(1)?);
         let captures = regex
             .captures(&text)
-            .ok_or_else(|| format!("`{}` is not found in the text", regex.as_str()))?;
+            .ok_or_else(|| format!("`{pattern}` is not found in the text"))?;
         Ok(captured(&regex, &captures))
     }),
     ("regexall", Needs::Everything, |args| {
@@ -102,10 +104,6 @@ pub(super) const TABLE: &[Entry] = &[
         Ok(Value::String(args.text(0)?.to_uppercase()))
     }),
 ];
-
-fn compile(pattern: &str) -> Result<Regex, String> {
-    Regex::new(pattern).map_err(|error| format!("`{pattern}` is not a regular expression: {error}"))
-}
 
 /// Returns the result of `regex`: the whole match, a tuple of groups, or an object with named groups.
 fn captured(regex: &Regex, captures: &regex::Captures<'_>) -> Value {

@@ -40,6 +40,7 @@ fn functions_of_job_files_have_the_same_results_as_in_nomad() {
             r#""a5008fae-b28c-5ba5-96cd-82b4c53552d6""#,
         ),
         (r#"regex_replace("a1b2", "[0-9]", "-")"#, r#""a-b-""#),
+        (r#"regex_replace("a {  b", "{\\s+", "{")"#, r#""a {b""#),
         (r#"strlen("héllo")"#, "5"),
         (r#"convert("1", number)"#, "1"),
         (r#"cidrhost("10.0.0.0/8", 2)"#, r#""10.0.0.2""#),

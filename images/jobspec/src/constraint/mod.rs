@@ -1,9 +1,7 @@
 //! Whether a node is one that a job asks for.
 
 pub mod operand;
-mod pattern;
 
-pub(crate) use self::pattern::pattern_error;
 use crate::types::{Constraint, Node};
 use crate::wildcard::Wildcards;
 

@@ -2,7 +2,6 @@
 
 use std::cmp::Ordering;
 
-use super::pattern;
 use crate::types::Node;
 
 /// Returns the value of a target for a node: that of `${attr.x}`, `${meta.x}` or `${node.x}`, or the
@@ -44,7 +43,9 @@ pub fn holds(left: Option<&str>, operand: &str, right: Option<&str>) -> bool {
         "<=" => compare(left, right) != Ordering::Greater,
         ">" => compare(left, right) == Ordering::Greater,
         ">=" => compare(left, right) != Ordering::Less,
-        "regexp" => pattern::compile(right).is_ok_and(|pattern| pattern.is_match(left)),
+        "regexp" => {
+            rehearse_hcl::pattern::compile(right).is_ok_and(|pattern| pattern.is_match(left))
+        }
         "version" => version_matches(left, right, false),
         "semver" => version_matches(left, right, true),
         "set_contains" | "set_contains_all" => {

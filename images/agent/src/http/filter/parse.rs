@@ -1,6 +1,5 @@
 //! Parses an expression. `not` binds stronger than `and`, and `and` stronger than `or`.
 
-use regex::Regex;
 use rehearse_jobspec::version;
 use semver::Version;
 
@@ -219,7 +218,7 @@ impl Parser {
         }
         if self.takes("matches") {
             let pattern = self.value()?;
-            return match Regex::new(&pattern) {
+            return match rehearse_hcl::pattern::compile(&pattern) {
                 Ok(pattern) => Ok((Test::Matches(pattern), negated)),
                 Err(_) => self.refuse("invalid regular expression"),
             };

@@ -6,7 +6,6 @@ use std::sync::LazyLock;
 use regex::Regex;
 
 use super::{Rules, Violations, parse_uint_error};
-use crate::constraint::pattern_error;
 use crate::types::{Affinity, Constraint, JobType, Spread};
 
 const OPERANDS: &[&str] = &[
@@ -89,7 +88,7 @@ fn value_errors(operand: &str, value: &str, kind: &str, found: &mut Violations) 
             found.push_if(value.is_empty(), text);
         }
         "regexp" => {
-            if let Some(why) = pattern_error(value) {
+            if let Err(why) = rehearse_hcl::pattern::compile(value) {
                 let text = format!("Regular expression failed to compile: {why}");
                 found.push(text);
             }

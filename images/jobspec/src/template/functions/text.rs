@@ -134,7 +134,7 @@ fn convert_text_with(name: &str, part: &Value, text: &str) -> Option<String> {
 }
 
 fn regex(pattern: &Value) -> Result<regex::Regex, String> {
-    regex::Regex::new(&pattern.text()).map_err(|error| error.to_string())
+    rehearse_hcl::pattern::compile(&pattern.text())
 }
 
 /// Formats like Go's `Sprintf`, as far as templates need it: `%s`, `%q`, `%d`, `%v`, `%f` and `%%`, with widths.
