@@ -341,7 +341,12 @@ fn port_user(service: &JobFileBlock) -> Option<PortUser<'_>> {
         let by_driver = check.str("address_mode")? == "driver";
         let (name, port) = (check.str("name")?, check.str("port")?);
         if ports::needs_port(check.str("type")?) {
-            checks.push((name, port, by_driver));
+            checks.push(ports::CheckedPort {
+                check: name,
+                port,
+                by_driver,
+                at: check.place("port"),
+            });
         }
     }
     Some(PortUser {

@@ -832,3 +832,20 @@ fn an_error_is_reported_at_the_line_of_its_cause() {
         assert_eq!(BTreeSet::from_iter(lines), expected, "{findings:#?}");
     }
 }
+
+#[test]
+fn an_unknown_port_label_of_a_check_is_rejected_at_the_check() {
+    let check =
+        "check {\n type = \"tcp\"\n port = \"htpp\"\n interval = \"9s\"\n timeout = \"2s\"\n }";
+    let service = format!("service {{\n name = \"s\"\n port = \"http\"\n {check}\n }}");
+    let text = JOB
+        .replace("// group", "network {\n port \"http\" {}\n }")
+        .replace("// task", &service);
+    let mut lines = Vec::new();
+    for finding in checked(&text, None).findings {
+        if finding.severity == JobFindingSeverity::Error {
+            lines.push(text.lines().nth(finding.place.unwrap().line - 1).unwrap());
+        }
+    }
+    assert_eq!(lines, [" port = \"htpp\""]);
+}

@@ -102,9 +102,21 @@ pub struct PortUser<'a> {
     pub port: &'a str,
     /// Whether `address_mode` is `driver`. Then the port may be a number.
     pub by_driver: bool,
-    /// Its health checks that need a port: name, port (empty for that of the service), and whether
-    /// their `address_mode` is `driver`.
-    pub checks: Vec<(&'a str, &'a str, bool)>,
+    /// Its health checks that need a port.
+    pub checks: Vec<CheckedPort<'a>>,
+    /// Its position in the file.
+    pub at: usize,
+}
+
+/// The port that a health check asks.
+#[derive(Clone, Debug)]
+pub struct CheckedPort<'a> {
+    /// The check's name.
+    pub check: &'a str,
+    /// Empty for that of the service.
+    pub port: &'a str,
+    /// Whether the check's `address_mode` is `driver`.
+    pub by_driver: bool,
     /// Its position in the file.
     pub at: usize,
 }
@@ -116,35 +128,42 @@ pub fn unknown_port_errors(
 ) -> Vec<(usize, String)> {
     let mut found = Vec::new();
     for service in services {
-        let mut errors = Violations::default();
-        let mut named = BTreeSet::new();
+        // Each label, with the first place that names it.
+        let mut named = BTreeMap::new();
         let is_driver_port = service.by_driver && is_number(service.port);
         if !service.port.is_empty() && !is_driver_port {
-            named.insert(service.port);
+            named.insert(service.port, service.at);
         }
-        for (check, port, by_driver) in &service.checks {
-            let port = if port.is_empty() { service.port } else { *port };
-            match port.parse::<i64>() {
-                _ if port.is_empty() => {
-                    errors.push(format!("check {check:?} is missing a port"));
+        for checked in &service.checks {
+            let check = checked.check;
+            let (port, at) = match checked.port {
+                "" => (service.port, service.at),
+                own => (own, checked.at),
+            };
+            let error = match port.parse::<i64>() {
+                _ if port.is_empty() => format!("check {check:?} is missing a port"),
+                Ok(1..) if checked.by_driver => continue,
+                Ok(number) if checked.by_driver => {
+                    format!("check {check:?} has invalid numeric port {number}")
                 }
-                Ok(number) if *by_driver => errors.push_if(
-                    number <= 0,
-                    format!("check {check:?} has invalid numeric port {number}"),
-                ),
-                Ok(number) => errors.push(format!(
+                Ok(number) => format!(
                     "check {check:?} cannot use a numeric port {number} without setting address_mode=\"driver\""
-                )),
-                Err(_) => drop(named.insert(port)),
+                ),
+                Err(_) => {
+                    named.entry(port).or_insert(at);
+                    continue;
+                }
+            };
+            found.push((at, error));
+        }
+        for (port, at) in named {
+            if !labels.contains(port) {
+                let name = service.name;
+                let error =
+                    format!("port label {port:?} referenced by services {name} does not exist");
+                found.push((at, error));
             }
         }
-        for port in named.difference(labels) {
-            errors.push(format!(
-                "port label {port:?} referenced by services {} does not exist",
-                service.name
-            ));
-        }
-        found.extend(errors.messages().into_iter().map(|text| (service.at, text)));
     }
     found
 }
@@ -203,7 +222,12 @@ fn port_user(service: &Service) -> PortUser<'_> {
         by_driver: false,
         checks: checks
             .filter(needs_port)
-            .map(|check| (check.name.as_str(), check.port_label.as_str(), false))
+            .map(|check| CheckedPort {
+                check: &check.name,
+                port: &check.port_label,
+                by_driver: false,
+                at: 0,
+            })
             .collect(),
         at: 0,
     }
