@@ -14,6 +14,7 @@ use super::json;
 /// Fails if it is none, although its name would allow one.
 pub fn is_job_file(path: &Path) -> Result<bool, UnreadFileReason> {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
+    let name = name.to_ascii_lowercase();
     let ends_with = |endings: &[&str]| endings.iter().any(|end| name.ends_with(end));
     if ends_with(&[".nomad.j2", ".nomad.hcl.j2"]) {
         return Err(UnreadFileReason::Jinja);
@@ -48,4 +49,19 @@ fn is_node_pool(text: &str) -> bool {
     text.contains("node_pool")
         && rehearse_hcl::text::parse_body(text)
             .is_ok_and(|body| body.has_blocks("node_pool") && !body.has_blocks("job"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_case_of_an_ending_does_not_matter() {
+        let folder = tempfile::tempdir().unwrap();
+        for (name, is_job) in [("NEW.HCL", true), ("Web.Nomad", true), ("NEW.TXT", false)] {
+            let path = folder.path().join(name);
+            std::fs::write(&path, "job \"a\" {}\n").unwrap();
+            assert_eq!(is_job_file(&path).ok(), Some(is_job), "{name}");
+        }
+    }
 }
