@@ -19,13 +19,14 @@ use crate::workload::{Whoami, listen, run_task, say, whoami};
 
 const USAGE: &str =
     "usage: stand-in [-version V] [-ports LABEL,LABEL] [-upstreams PORT=FILE,...] [-exits]
-                [-end-on SIGNAL]
+                [-end-on SIGNAL] [-mapped] [-- IGNORED...]
 
 Listens on the ports of these labels, and answers every HTTP request with 200.
 SIGTERM, SIGINT or SIGQUIT: finishes the requests that it has begun, and exits with 0.
   -upstreams  passes connections to a port of 127.0.0.1 on to the addresses in a file
   -exits    exits at once with 0, as a task does whose work is done
-  -end-on   a further signal that ends it";
+  -end-on   a further signal that ends it
+  -mapped   it has a network of its own, so it listens on the ports that `to` names";
 
 /// Signals that do not end a program.
 const OTHER_SIGNALS: [Signal; 3] = [Signal::SIGHUP, Signal::SIGUSR1, Signal::SIGUSR2];
@@ -41,6 +42,7 @@ struct Options {
     ports: Vec<String>,
     upstreams: Vec<Upstream>,
     exits: bool,
+    is_mapped: bool,
     end_on: Option<Signal>,
 }
 
@@ -55,6 +57,9 @@ fn parse(args: &[String]) -> Result<Options, String> {
     while let Some(arg) = args.next() {
         let mut value = || args.next().ok_or_else(|| format!("`{arg}` needs a value"));
         match arg.as_str() {
+            // The words of the program that it replaces follow.
+            "--" => break,
+            "-mapped" => options.is_mapped = true,
             "-exits" => options.exits = true,
             "-version" => options.version.clone_from(value()?),
             "-ports" => options.ports = value()?.split(',').map(str::to_owned).collect(),
@@ -70,14 +75,17 @@ fn parse(args: &[String]) -> Result<Options, String> {
     Ok(options)
 }
 
-/// Returns the number of each port. If the task uses the client's own network, this is the client's
-/// port.
-fn numbers(labels: &[String], of: impl Fn(&str) -> Option<String>) -> Result<Vec<u16>, String> {
+/// Returns the number of each port. Unless it is mapped into the task's network, this is the client's port.
+fn numbers(
+    labels: &[String],
+    is_mapped: bool,
+    of: impl Fn(&str) -> Option<String>,
+) -> Result<Vec<u16>, String> {
     let number = |label: &String| {
         let keep = |c: char| if c.is_ascii_alphanumeric() { c } else { '_' };
         let name: String = label.chars().map(keep).collect();
-        let found =
-            of(&format!("NOMAD_HOST_PORT_{name}")).or_else(|| of(&format!("NOMAD_PORT_{name}")));
+        let of_client = of(&format!("NOMAD_HOST_PORT_{name}")).filter(|_| !is_mapped);
+        let found = of_client.or_else(|| of(&format!("NOMAD_PORT_{name}")));
         let number = found.and_then(|text| text.parse().ok());
         number.ok_or_else(|| format!("Nomad has not set the port `{label}`"))
     };
@@ -96,7 +104,9 @@ async fn serve(options: &Options) -> ExitCode {
         say(&format!("{name}: its work is done"));
         return ExitCode::SUCCESS;
     }
-    let ports = match numbers(&options.ports, |name| std::env::var(name).ok()) {
+    let ports = match numbers(&options.ports, options.is_mapped, |name| {
+        std::env::var(name).ok()
+    }) {
         Ok(ports) => ports,
         Err(problem) => {
             say(&format!("error: {problem}"));
@@ -195,9 +205,10 @@ mod tests {
             ports: vec!["http".to_owned(), "admin-ui".to_owned()],
             upstreams: Vec::new(),
             exits: false,
+            is_mapped: true,
             end_on: Some(Signal::SIGUSR1),
         };
-        let text = "-version nginx:1 -ports http,admin-ui -end-on SIGUSR1";
+        let text = "-version nginx:1 -ports http,admin-ui -end-on SIGUSR1 -mapped -- nginx -exits";
         assert_eq!(parse(&args(text)), Ok(expected));
         for (text, named) in [
             ("-port 1", "`-port`"),
@@ -210,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn the_clients_port_is_used_and_each_port_is_opened_once() {
+    fn the_clients_port_is_used_unless_it_is_mapped_and_each_port_is_opened_once() {
         let labels = ["http", "admin-ui", "same"].map(str::to_owned);
         let given = |name: &str| {
             let value = match name {
@@ -221,8 +232,9 @@ mod tests {
             };
             Some(value.to_owned())
         };
-        assert_eq!(numbers(&labels, given), Ok(vec![20_001, 20_002]));
-        let missing = numbers(&["none".to_owned()], given).expect_err("there is none");
+        assert_eq!(numbers(&labels, false, given), Ok(vec![20_001, 20_002]));
+        assert_eq!(numbers(&labels[..1], true, given), Ok(vec![80]));
+        let missing = numbers(&["none".to_owned()], false, given).expect_err("there is none");
         assert!(missing.contains("`none`"), "{missing}");
     }
 }
