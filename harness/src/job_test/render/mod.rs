@@ -4,6 +4,7 @@ mod command;
 mod printed;
 mod template;
 
+use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 
 use rehearse_jobspec::jobspec::Values;
@@ -13,7 +14,7 @@ use rehearse_plan::lists::quoted;
 use rehearse_scenario::job::ScenarioJobs;
 
 pub use self::command::RenderCommand;
-use self::template::JobTemplate;
+use self::template::{JobTemplate, JobTemplates};
 use super::JobsUnderTest;
 use super::tree_copy::TreeCopy;
 use crate::deploy::launch::JobInputs;
@@ -34,23 +35,25 @@ pub(crate) struct RenderedTree {
 #[derive(Default)]
 pub(super) struct Rendering {
     printed: Vec<String>,
-    templates: Vec<JobTemplate>,
+    templates: JobTemplates,
 }
 
 impl Rendering {
     pub(super) fn of(command: &RenderCommand, copy: &TreeCopy) -> Result<Self, Failure> {
-        let templates = JobTemplate::all_in(copy);
+        let templates = JobTemplates::in_copy(copy);
         let printed = printed::split(&command.run_in(copy)?);
         Ok(Self { printed, templates })
     }
 
     /// Returns the printed jobs, each named after its template. `paths` are those that the user has named.
     pub(super) fn printed_jobs(&self, paths: &[PathBuf]) -> Vec<JobSourceText> {
-        let mut jobs: Vec<JobSourceText> = Vec::new();
+        let named = NamedPaths::of(paths);
+        let mut used: HashSet<&Path> = HashSet::new();
+        let mut jobs = Vec::new();
         for text in &self.printed {
-            let is_unused = |path: &Path| jobs.iter().all(|job| Path::new(&job.name) != path);
-            let is_named = |path: &Path| paths.iter().any(|outer| path.starts_with(outer));
-            let template = self.template_of(text, |path| (is_named(path), is_unused(path)));
+            let rank = |path: &Path| (named.contain(path), !used.contains(path));
+            let template = self.templates.most_like(text, rank);
+            used.extend(template.map(|found| found.path.as_path()));
             let name = template.map_or(WITHOUT_TEMPLATE.into(), |found| {
                 found.path.to_string_lossy()
             });
@@ -66,9 +69,9 @@ impl Rendering {
         let mut jobs = Vec::new();
         for job in read.map_err(Failure::input)? {
             let file = Path::new(&job.name);
-            let in_place = self.templates.iter().find(|template| template.path == file);
+            let in_place = self.templates.at(file);
             let template = match in_place {
-                None if file.is_file() => self.template_of(&job.text, |_| ()),
+                None if file.is_file() => self.templates.most_like(&job.text, |_| ()),
                 _ => in_place,
             };
             jobs.push(with_template(job, template));
@@ -76,29 +79,34 @@ impl Rendering {
         Ok(jobs)
     }
 
-    /// Returns the template that is most like a job. Among equals, it is the first with the highest `rank`.
-    fn template_of<R: Ord>(&self, job: &str, rank: impl Fn(&Path) -> R) -> Option<&JobTemplate> {
-        let templates = self.templates.iter().rev();
-        let similar = templates.filter_map(|template| Some((template, template.likeness(job)?)));
-        let best = similar.max_by_key(|(template, likeness)| (*likeness, rank(&template.path)));
-        best.map(|(template, _)| template)
-    }
-
     /// Returns the job files at these paths that none of the jobs comes from.
     fn left_out(&self, paths: &[PathBuf], jobs: &[JobSourceText]) -> Vec<&PathBuf> {
-        let mut files = Vec::from_iter(self.templates.iter().map(|template| &template.path));
+        let named = NamedPaths::of(paths);
+        let used: HashSet<_> = jobs.iter().flat_map(|job| &*job.rendered_from).collect();
+        let mut files = Vec::from_iter(self.templates.all().iter().map(|template| &template.path));
         files.retain(|file| {
-            paths.iter().any(|outer| file.starts_with(outer))
-                && is_job_file(file) == Ok(true)
-                && jobs.iter().all(|job| !job.rendered_from.contains(file))
+            named.contain(file) && !used.contains(file) && is_job_file(file) == Ok(true)
         });
         files
     }
 
-    fn is_unchanged(&self, job: &JobSourceText) -> bool {
-        self.templates
-            .iter()
-            .any(|template| template.text == job.text)
+    fn are_unchanged(&self, jobs: &[JobSourceText]) -> bool {
+        let templates = self.templates.all().iter();
+        let texts: HashSet<_> = templates.map(|template| &template.text).collect();
+        jobs.iter().all(|job| texts.contains(&job.text))
+    }
+}
+
+/// The files and directories that the user has named. A glob can name each file.
+struct NamedPaths<'p>(HashSet<&'p Path>);
+
+impl<'p> NamedPaths<'p> {
+    fn of(paths: &'p [PathBuf]) -> Self {
+        Self(paths.iter().map(PathBuf::as_path).collect())
+    }
+
+    fn contain(&self, file: &Path) -> bool {
+        file.ancestors().any(|outer| self.0.contains(outer))
     }
 }
 
@@ -143,17 +151,17 @@ impl JobsUnderTest {
             warnings.push(escape::line(&format!(
                 "warning: left out jobs that `--render` did not print: {names}"
             )));
-        } else if !is_printed && sources.iter().all(|job| rendering.is_unchanged(job)) {
+        } else if !is_printed && rendering.are_unchanged(&sources) {
             warnings.push("warning: `--render` has neither printed nor changed a job: its command must name the files".to_owned());
         }
 
-        let mut jobs: Vec<UserJob> = Vec::new();
-        for source in sources {
-            let job = parse(source, &given.values, &copy);
-            if !jobs.iter().any(|other| other.is_same(&job)) {
-                jobs.push(job);
-            }
-        }
+        // A file may be named, and also be in a directory.
+        let mut seen = HashSet::new();
+        sources.retain(|source| seen.insert((source.name.clone(), source.text.clone())));
+        let jobs = sources
+            .into_iter()
+            .map(|source| parse(source, &given.values, &copy))
+            .collect();
         let jobs_under_test = Self {
             files: UserJobFiles { jobs, given },
             tests,
