@@ -83,6 +83,7 @@ fn main() {
         applications::like::tests(),
         applications::rendered::tests(),
         applications::results::tests(),
+        applications::stand_ins::tests(),
         applications::supporting::tests(),
         applications::surroundings::tests(),
         as_written::tests(),

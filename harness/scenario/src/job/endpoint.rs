@@ -7,8 +7,8 @@ use serde_json::Value;
 
 use super::OwnService;
 use super::http_check::{HttpCheck, PortCheck};
-use crate::job::adapt::is_stand_in;
 use crate::job::adapt::json::{list, network_ports, strings, text};
+use crate::job::adapt::{NETWORK_TASK, is_stand_in};
 
 /// A port of a group, with its service if it has one.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -71,6 +71,9 @@ fn of_group(job: &str, group: &Value, stand_ins: &[String]) -> Vec<ServiceEndpoi
     let name = text(group, "Name");
     let mut tasks = Vec::new();
     for task in list(group, "Tasks") {
+        if task["Name"] == NETWORK_TASK {
+            continue;
+        }
         let place = format!("{name}.{}", text(task, "Name"));
         tasks.push((task, is_stand_in(task) || stand_ins.contains(&place)));
     }

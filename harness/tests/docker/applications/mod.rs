@@ -9,6 +9,7 @@ mod mistakes;
 pub mod rendered;
 pub mod results;
 mod rules;
+pub mod stand_ins;
 pub mod supporting;
 pub mod surroundings;
 

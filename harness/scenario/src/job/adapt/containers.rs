@@ -172,6 +172,22 @@ pub(super) fn obstacle(task: &Value, features: &ClusterFeatures) -> Option<Strin
     Some(format!("the image is not available ({why})"))
 }
 
+/// Returns the image for the stand-in of a task that has an obstacle, if it lacks nothing but its own image. Simulated
+/// agents are no judges of a `config`.
+pub(super) fn image_of_stand_in<'f>(
+    task: &Value,
+    features: &'f ClusterFeatures,
+) -> Option<&'f str> {
+    let image = text(&task["Config"], "image");
+    let lacks_only_image = is_container(task)
+        && features.offers(DOCKER)
+        && task["Config"]["privileged"] != true
+        && !task["CSIPluginConfig"].is_object()
+        && (is_image_name(image) || image.contains("${"));
+    let own_image = features.own_image.as_deref();
+    own_image.filter(|_| lacks_only_image && !features.is_simulated())
+}
+
 /// Returns whether Docker accepts a text as the name of an image.
 fn is_image_name(image: &str) -> bool {
     let name = image.split('@').next().unwrap_or(image);

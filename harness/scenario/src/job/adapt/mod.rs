@@ -21,6 +21,7 @@ pub(crate) mod items;
 mod job_file;
 pub mod json;
 mod left_out;
+mod malformed;
 mod missing_parts;
 mod networks;
 mod new_assumptions;
@@ -36,6 +37,7 @@ mod services;
 mod shape;
 mod sizes;
 mod source_map;
+mod stand_in_container;
 mod substitute;
 mod tasks;
 mod template_change;
@@ -269,6 +271,7 @@ fn fit(mut job: Value, mut changes: Changes, features: &ClusterFeatures) -> Fitt
     let eligible = places::fit_job(&mut job, features, &mut changes);
     let whole = json!({ "ID": job["ID"], "Namespace": job["Namespace"], "Type": text(&job, "Type"), "Constraints": job["Constraints"], "NodePool": "all", "TaskGroups": job["TaskGroups"] });
     for group in list_mut(&mut job, "TaskGroups") {
+        let written_group = group.clone();
         addresses::fit(group, &mut changes);
         folders::embed_templates(group, &features.production);
         let replaced = tasks::replace_unavailable_tasks(group, &whole, features, &mut changes);
@@ -277,11 +280,12 @@ fn fit(mut job: Value, mut changes: Changes, features: &ClusterFeatures) -> Fitt
         networks::fit(group, &replaced, features, &mut changes);
         upstreams::fit(group, &replaced, features, &mut changes);
         services::fit(group, &replaced, features, &mut changes);
-        tasks::pass_ports(group, &replaced);
+        tasks::pass_ports(group, &written_group, &replaced);
         let host_volumes = volumes::fit(group, features, &mut changes);
         let with_volumes = volumes::clients_of_twin(&host_volumes, &eligible);
         places::fit_group(group, &written, &with_volumes, &mut changes);
         volumes::bind_to_clients(group, (&whole, &host_volumes), &eligible, &mut changes);
+        malformed::restore(group, &written_group);
         let name = text(group, "Name");
         stand_ins.extend(replaced.iter().map(|task| format!("{name}.{task}")));
     }

@@ -59,14 +59,13 @@ pub(super) fn fit(
     let all_replaced = kept_tasks(group, replaced).is_empty();
     if contained == ContainerShare::Alone && !uses_client_network {
         containers::publish_ports(group, labels(&ports));
-    } else if !all_replaced && !uses_client_network {
+    } else if !uses_client_network {
         containers::use_client_network(group);
-        // In the client's network, a program listens on the same port as in a network of its own.
-        for port in ports
-            .iter_mut()
-            .filter(|port| port.value == 0 && port.to > 0)
-        {
-            port.value = port.to.unsigned_abs();
+        // In the client's network, a program listens on the same port as in a network of its own. A stand-in takes any.
+        for port in &mut ports {
+            if !all_replaced && port.value == 0 && port.to > 0 {
+                port.value = port.to.unsigned_abs();
+            }
         }
     }
     let into_containers = contained == ContainerShare::Alone

@@ -25,6 +25,8 @@ enum Effect {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum TaskFailure {
     OutOfMemory,
+    /// Its `config` does not fit the driver's schema, and uses no variable that a template could set.
+    Schema,
     /// Its driver has refused a `config` that takes nothing from a template or a volume.
     Config,
     At(TaskStage),
@@ -94,7 +96,7 @@ impl Substitute {
             || task.starts_with(&format!("{}.", self.owner));
         let fits = match (self.effect, failure) {
             (Effect::Settings, _) => true,
-            (_, TaskFailure::OutOfMemory) => false,
+            (_, TaskFailure::OutOfMemory | TaskFailure::Schema) => false,
             (Effect::TemplateData | Effect::VolumeData, TaskFailure::Config) => false,
             (Effect::TemplateData, TaskFailure::At(_)) => true,
             (Effect::VolumeData, TaskFailure::At(stage)) => stage >= TaskStage::Prepared,

@@ -8,13 +8,15 @@ use rehearse_hcl::nearest;
 use rehearse_jobspec::types::Template;
 use serde_json::{Value, json};
 
+use super::containers::NETWORK_TASK;
 use super::json::{
     all_tasks, field_texts, list, list_mut, network_ports, remove_fields, strings, text,
     unknown_port,
 };
 use super::volumes::exists_on_client;
 use super::{
-    Assumption, Changes, ClusterFeatures, JobSettingPath, containers, exec, programs, template_data,
+    Assumption, Changes, ClusterFeatures, JobSettingPath, containers, exec, programs,
+    stand_in_container, template_data,
 };
 
 /// The driver that the clients of every cluster have.
@@ -25,6 +27,8 @@ pub(super) const DOCKER: &str = "docker";
 pub(super) const PROGRAM: &str = "/usr/local/bin/rehearse-agent";
 /// Its first argument, if it replaces a program.
 const STAND_IN: &str = "stand-in";
+/// The key in the `meta` of a stand-in that has a hash of what it replaces.
+const REPLACES: &str = "rehearse_replaces";
 /// Settings that only the task's own program would use.
 const UNUSED_SETTINGS: &[&str] = &[
     "Actions",
@@ -37,7 +41,7 @@ const UNUSED_SETTINGS: &[&str] = &[
     "User",
     "VolumeMounts",
 ];
-/// Settings that a stand-in keeps only if it has templates.
+/// Settings that a stand-in without a container keeps only if it has templates.
 const FOR_TEMPLATES: &[&str] = &["Consul", "Identities", "Identity", "Templates", "Vault"];
 /// Resources other than processor and memory.
 const OTHER_RESOURCES: &[&str] = &["Cores", "Devices", "MemoryMaxMB", "NUMA", "SecretsMB"];
@@ -215,10 +219,14 @@ pub(super) fn replace_unavailable_tasks(
         let why = format!("{}: {why}", program_name(task));
         let what = format!("{why}, so the built-in web server replaces it");
         changes.assume(setting_path.join(setting), Assumption::Program(why), what);
-        replace_with_workload(task, kind, has_main_task);
-        keep_templates(task);
+        let original = task.clone();
+        let image = containers::image_of_stand_in(task, features);
+        replace_with_workload(task, image, kind, has_main_task);
         template_data::fit(task, (job, &of), features, changes);
         remove_unavailable_files(task, &setting_path, &written, features, changes);
+        if image.is_some() {
+            stand_in_container::fit(task, &original);
+        }
         replaced.push(name);
     }
     // A Consul gateway has no task in the file. Nomad creates one that runs Envoy.
@@ -232,7 +240,7 @@ pub(super) fn replace_unavailable_tasks(
         let resources = json!({ "CPU": 100, "MemoryMB": 64 });
         let mut task =
             json!({ "Name": name, "Driver": "docker", "Config": {}, "Resources": resources });
-        replace_with_workload(&mut task, kind, true);
+        replace_with_workload(&mut task, None, kind, true);
         group["Tasks"] = json!([task]);
         replaced.push(name.to_owned());
     }
@@ -253,9 +261,6 @@ fn keep_templates(task: &mut Value) {
             template["ChangeMode"] = json!("noop");
         }
         remove_fields(template, &["ChangeScript", "ChangeSignal", "Gid", "Uid"]);
-    }
-    if list(task, "Templates").is_empty() {
-        remove_fields(task, FOR_TEMPLATES);
     }
 }
 
@@ -328,7 +333,9 @@ fn is_main(task: &Value) -> bool {
 
 /// Returns whether a task of an adapted job is a stand-in.
 pub(crate) fn is_stand_in(task: &Value) -> bool {
-    task["Config"]["command"] == PROGRAM && task["Config"]["args"][0] == STAND_IN
+    let config = &task["Config"];
+    task["Meta"][REPLACES].is_string()
+        || config["command"] == PROGRAM && config["args"][0] == STAND_IN
 }
 
 /// Returns a hash of what a stand-in leaves out of a task. So Nomad replaces it whenever it would replace the task.
@@ -344,7 +351,8 @@ fn fingerprint(task: &Value) -> String {
     format!("{:016x}", hasher.finish())
 }
 
-fn replace_with_workload(task: &mut Value, kind: &str, has_main_task: bool) {
+/// With an `image`, the task stays a container.
+fn replace_with_workload(task: &mut Value, image: Option<&str>, kind: &str, has_main_task: bool) {
     // Without these characters, the client does not try to replace `${...}`.
     let version = program_name(task).replace(['`', '$', '{', '}'], "");
     let mut args = vec![STAND_IN.to_owned(), "-version".to_owned(), version];
@@ -358,10 +366,21 @@ fn replace_with_workload(task: &mut Value, kind: &str, has_main_task: bool) {
     if let signal @ ("SIGHUP" | "SIGUSR1" | "SIGUSR2") = text(task, "KillSignal") {
         args.extend(["-end-on".to_owned(), signal.to_owned()]);
     }
-    task["Meta"]["rehearse_replaces"] = json!(fingerprint(task));
+    task["Meta"][REPLACES] = json!(fingerprint(task));
+    keep_templates(task);
+    match image {
+        Some(image) => stand_in_container::replace_program(task, image, &args),
+        None => replace_with_process(task, &args),
+    }
+}
+
+fn replace_with_process(task: &mut Value, args: &[String]) {
     task["Driver"] = json!(RAW_EXEC);
     task["Config"] = json!({ "command": PROGRAM, "args": args });
     remove_fields(task, UNUSED_SETTINGS);
+    if list(task, "Templates").is_empty() {
+        remove_fields(task, FOR_TEMPLATES);
+    }
     if task["Resources"].is_object() {
         remove_fields(&mut task["Resources"], OTHER_RESOURCES);
         // A task with `cores` has no value for its processor time.
@@ -374,12 +393,17 @@ fn replace_with_workload(task: &mut Value, kind: &str, has_main_task: bool) {
 /// Returns the tasks of a group that run their own program.
 pub(super) fn kept_tasks<'g>(group: &'g Value, replaced: &[String]) -> Vec<&'g Value> {
     let is_kept = |task: &&Value| replaced.iter().all(|name| name != text(task, "Name"));
-    list(group, "Tasks").iter().filter(is_kept).collect()
+    without_network_task(group).filter(is_kept).collect()
+}
+
+fn without_network_task(group: &Value) -> impl Iterator<Item = &Value> {
+    let tasks = list(group, "Tasks").iter();
+    tasks.filter(|task| task["Name"] != NETWORK_TASK)
 }
 
 /// Tells each replaced task the ports of its group on which it must listen.
-pub(super) fn pass_ports(group: &mut Value, replaced: &[String]) {
-    let mut owners = port_owners(group, replaced);
+pub(super) fn pass_ports(group: &mut Value, written: &Value, replaced: &[String]) {
+    let mut owners = port_owners(group, written, replaced);
     let labels: Vec<String> = network_ports(&group["Networks"][0])
         .map(|port| text(port, "Label").to_owned())
         .collect();
@@ -387,7 +411,7 @@ pub(super) fn pass_ports(group: &mut Value, replaced: &[String]) {
     let has_main_task = list(group, "Tasks").iter().any(is_main);
     let stays =
         |task: &&Value| is_main(task) || task["Lifecycle"]["Sidecar"] == true || !has_main_task;
-    let first = list(group, "Tasks").iter().find(stays);
+    let first = without_network_task(group).find(stays);
     let first = first.map(|task| text(task, "Name").to_owned());
     if let Some(first) = first.filter(|name| replaced.contains(name)) {
         for label in &labels {
@@ -403,7 +427,9 @@ pub(super) fn pass_ports(group: &mut Value, replaced: &[String]) {
         if !replaced.contains(&name) || own.is_empty() {
             continue;
         }
-        if let Value::Array(args) = &mut task["Config"]["args"] {
+        if task["Driver"] == DOCKER {
+            stand_in_container::pass_ports(&mut task["Config"], &own.join(","));
+        } else if let Value::Array(args) = &mut task["Config"]["args"] {
             args.extend([json!("-ports"), json!(own.join(","))]);
         }
     }
@@ -411,11 +437,18 @@ pub(super) fn pass_ports(group: &mut Value, replaced: &[String]) {
 
 /// Returns which task listens on each port, according to the services and the published ports of containers. If several
 /// tasks use the same port, a replaced task takes precedence.
-fn port_owners(group: &Value, replaced: &[String]) -> BTreeMap<String, String> {
+fn port_owners(group: &Value, written: &Value, replaced: &[String]) -> BTreeMap<String, String> {
+    // The task that owns the network has taken over the `ports` of the others.
+    let has_network_task = field_texts(group, "Tasks", "Name").any(|name| name == NETWORK_TASK);
+    let with_ports = if has_network_task { written } else { group };
     let mut uses = Vec::new();
+    for task in list(with_ports, "Tasks") {
+        for label in strings(&task["Config"], "ports") {
+            uses.push((label, text(task, "Name")));
+        }
+    }
     for task in list(group, "Tasks") {
-        let of_services = list(task, "Services").iter().flat_map(ports_of_service);
-        for label in of_services.chain(strings(&task["Config"], "ports")) {
+        for label in list(task, "Services").iter().flat_map(ports_of_service) {
             uses.push((label, text(task, "Name")));
         }
     }

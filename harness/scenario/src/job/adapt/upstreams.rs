@@ -60,13 +60,18 @@ pub(super) fn fit(
     changes: &mut Changes,
 ) {
     let all = upstreams(group);
+    if all.is_empty() {
+        return;
+    }
+    // The `config` of a stand-in may use the variables, too.
+    set_env(group, &all);
     let kept_tasks = kept_tasks(group, replaced);
-    if all.is_empty() || kept_tasks.is_empty() {
+    if kept_tasks.is_empty() {
         return;
     }
     let network = kept_tasks
         .into_iter()
-        .find(|task| text(task, "Driver") == DOCKER && text(task, "Name") != NETWORK_TASK)
+        .find(|task| text(task, "Driver") == DOCKER)
         .map(|task| text(&task["Config"], "network_mode").to_owned());
     let place = text(group, "Name").to_owned();
     let names: Vec<&str> = all
@@ -79,7 +84,6 @@ pub(super) fn fit(
         Assumption::Connect,
         format!("Consul Connect to `{names}`: plain connections"),
     );
-    set_env(group, &all);
     let task = proxy_task(&all, network, features);
     if let Value::Array(tasks) = &mut group["Tasks"] {
         // It comes after the task that owns the network, if there is one.
@@ -210,6 +214,6 @@ mod tests {
             &features,
             &mut Changes::default(),
         );
-        assert_eq!(replaced, group);
+        assert_eq!(list(&replaced, "Tasks").len(), 1);
     }
 }

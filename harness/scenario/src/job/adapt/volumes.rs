@@ -13,7 +13,7 @@ use super::folders::is_copy;
 use super::json::{count, field_texts, list, list_mut, push, text};
 use super::places::candidates;
 use super::sizes::{canaries, has_static_port};
-use super::tasks::DOCKER;
+use super::tasks::{DOCKER, is_stand_in};
 use super::{Assumption, Changes, ClusterFeatures, JobProfile, JobSettingPath};
 
 /// Returns whether a client has a group's volume.
@@ -239,8 +239,10 @@ pub(crate) fn writable_volumes(task: &Value) -> impl Iterator<Item = &Value> {
     let mounts = list(&task["Config"], "mount")
         .iter()
         .chain(list(&task["Config"], "mounts"));
-    mounts
-        .filter(|mount| (mount["type"] == "volume" || is_copy(mount)) && mount["readonly"] != true)
+    let has_data = !is_stand_in(task);
+    mounts.filter(move |mount| {
+        has_data && (mount["type"] == "volume" || is_copy(mount)) && mount["readonly"] != true
+    })
 }
 
 /// Returns the folder of one that stays with its client.

@@ -13,7 +13,7 @@ use super::instance::Instance;
 use super::{Diagnosis, Group, RunObservations, fixable, problem};
 use crate::job::GroupSetting;
 use crate::job::adapt::json::{field_texts, list, text};
-use crate::job::adapt::{path_in_task_dir, volume_of_client, writable_volumes};
+use crate::job::adapt::{is_stand_in, path_in_task_dir, volume_of_client, writable_volumes};
 use crate::job::observed::JobSymptom;
 use crate::report::allocations::ReportedAllocation;
 
@@ -139,7 +139,7 @@ pub(super) async fn unsaved(
 ) -> Option<Unsaved> {
     let client = &AgentName(alloc.node.clone());
     for written in list(group, "Tasks") {
-        if written["Driver"] != "docker" {
+        if written["Driver"] != "docker" || is_stand_in(written) {
             continue;
         }
         let task = text(written, "Name").to_owned();

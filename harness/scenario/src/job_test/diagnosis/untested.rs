@@ -190,6 +190,11 @@ fn failure_of(task: &InstanceTask<'_>) -> TaskFailure {
     }
 
     let start_error = task.seen.start_error();
+    let is_invalid = start_error.is_some_and(|event| event.kind == "Failed Validation");
+    if is_invalid && !config_may_lack_values(task.written) {
+        return TaskFailure::Schema;
+    }
+
     // A download needs the network, as a program does.
     let has_failed_download =
         start_error.is_some_and(|event| event.kind == "Failed Artifact Download");
@@ -219,14 +224,25 @@ fn is_program_in_volume(task: &Value) -> bool {
     mounts.any(|mount| path.starts_with(text(mount, "target")))
 }
 
-/// Returns whether a template may be the program of a task, or set a variable that its `config` uses.
-fn config_depends_on_templates(task: &Value) -> bool {
+/// Returns whether the `config` of a task uses a variable that Nomad does not set.
+fn config_uses_variable(task: &Value) -> bool {
     const SET_BY_NOMAD: [&str; 4] = ["NOMAD_", "attr.", "meta.", "node."];
-    let command = text(&task["Config"], "command");
     let mut variables = texts(&task["Config"])
         .into_iter()
         .flat_map(|value| value.split("${").skip(1));
-    let uses_variable = variables.any(|name| !SET_BY_NOMAD.iter().any(|own| name.starts_with(own)));
+    variables.any(|name| !SET_BY_NOMAD.iter().any(|own| name.starts_with(own)))
+}
+
+/// Returns whether a template that is left out here, or a renderer, may give values to the `config` of a task.
+fn config_may_lack_values(task: &Value) -> bool {
+    let mut values = texts(&task["Config"]).into_iter();
+    config_uses_variable(task) || values.any(|value| value.starts_with("[["))
+}
+
+/// Returns whether a template may be the program of a task, or set a variable that its `config` uses.
+fn config_depends_on_templates(task: &Value) -> bool {
+    let command = text(&task["Config"], "command");
+    let uses_variable = config_uses_variable(task);
     list(task, "Templates").iter().any(|template| {
         let file_name = text(template, "DestPath").rsplit('/').next();
         template["Envvars"] == true && uses_variable || file_name == command.rsplit('/').next()
