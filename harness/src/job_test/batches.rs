@@ -34,7 +34,9 @@ impl Capacity {
             .iter()
             .map(|job| job.memory)
             .chain([self.overhead(jobs)]));
-        let services = sum(jobs.iter().map(|job| job.provides.len().max(1) as u64));
+        let services = sum(jobs
+            .iter()
+            .map(|job| BTreeSet::from_iter(&job.provides).len().max(1) as u64));
         memory <= self.memory * MEMORY_SHARE / 100 && services <= self.processors * SERVICES_PER_CPU
     }
 }

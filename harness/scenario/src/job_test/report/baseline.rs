@@ -6,10 +6,11 @@ use rehearse_nomad::finding::RunFindingKind;
 
 use super::outcome::JobOutcomes;
 use crate::accept::Acceptance;
+use crate::job::JobTestMode;
 use crate::report::Verdict;
 
 pub(super) const INTRODUCTION: &str =
-    "If you can live with these findings, put this into `rehearse.hcl`:";
+    "If you can live with these findings, set this `accept` in `rehearse.hcl`:";
 
 /// Returns its lines, or none if no entry is missing. It repeats the user's entries, because it replaces them.
 pub(super) fn block(outcomes: &JobOutcomes) -> Vec<String> {
@@ -29,16 +30,24 @@ pub(super) fn block(outcomes: &JobOutcomes) -> Vec<String> {
     }
 
     entries.extend(outcomes.criteria.accepted.iter().cloned());
-    let mut lines = ["job {", "  test {", "    accept = ["]
-        .map(str::to_owned)
-        .to_vec();
+    let mut lines = vec!["accept = [".to_owned()];
     for entry in entries {
         let quoted = serde_json::Value::from(entry.to_string()).to_string();
-        lines.push(format!(
-            "      {},",
-            rehearse_hcl::without_templates(&quoted)
-        ));
+        lines.push(format!("  {},", rehearse_hcl::without_templates(&quoted)));
     }
-    lines.extend(["    ]", "  }", "}"].map(str::to_owned));
+    lines.push("]".to_owned());
+
+    // The block of the command wins over every other place in the file.
+    let command: &[&str] = match outcomes.mode {
+        JobTestMode::JobTest => &["job", "test"],
+        _ => &["run"],
+    };
+    for name in command.iter().rev() {
+        for line in &mut lines {
+            line.insert_str(0, "  ");
+        }
+        lines.insert(0, format!("{name} {{"));
+        lines.push("}".to_owned());
+    }
     lines
 }

@@ -44,12 +44,22 @@ impl fmt::Display for JobResult {
     }
 }
 
+/// What a row of the result is about.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(super) enum OutcomeSubject {
+    #[default]
+    Job,
+    /// A changed job that the user leaves out. It is only checked, and does not count.
+    SkippedJob,
+    /// A changed source or input of jobs that no run reads.
+    UnreadInput,
+}
+
 #[derive(Clone, Default)]
 pub(super) struct JobOutcome {
     pub(super) job: String,
     pub(super) file: Option<FileLocation>,
-    /// Whether it has changed, but the user leaves it out. It is only checked, and does not count.
-    pub(super) is_skipped: bool,
+    pub(super) subject: OutcomeSubject,
     /// Whether its file was valid before the change of `--since`.
     was_valid: bool,
     pub(super) now: Trial,
@@ -66,8 +76,12 @@ impl JobOutcome {
         }
     }
 
+    pub(super) fn is_skipped(&self) -> bool {
+        self.subject == OutcomeSubject::SkippedJob
+    }
+
     pub(super) fn verdict(&self) -> Verdict {
-        if self.is_skipped {
+        if self.is_skipped() {
             Verdict::Skipped
         } else {
             self.result().verdict()
@@ -76,7 +90,7 @@ impl JobOutcome {
 
     /// Returns how it counts for the exit code.
     pub(super) fn counts_as(&self) -> Option<Verdict> {
-        (!self.is_skipped).then(|| self.verdict())
+        (!self.is_skipped()).then(|| self.verdict())
     }
 
     fn add(&mut self, mut trial: Trial, criteria: &Criteria) {
@@ -121,13 +135,13 @@ impl JobOutcomes {
     pub fn add_skipped(&mut self, job: &str, file: &str, rejection: Option<RunFinding>) {
         self.add_job(job, file);
         let outcome = self.entry(job);
-        outcome.is_skipped = true;
+        outcome.subject = OutcomeSubject::SkippedJob;
         outcome.now.reason = rejection;
     }
 
-    /// Adds a changed source or input of jobs that no run reads.
     pub fn add_unread(&mut self, name: &str, reason: RunFinding) {
         self.add_job(name, name);
+        self.entry(name).subject = OutcomeSubject::UnreadInput;
         self.entry(name).now = Trial::unread(name, reason, &self.criteria);
     }
 
@@ -187,7 +201,8 @@ impl JobOutcomes {
     /// Records that a run has not taken place. It was for the jobs of a batch, or for all if that is empty.
     pub fn record_missing_run(&mut self, batch: &[String]) {
         for outcome in &mut self.jobs {
-            if batch.is_empty() || batch.contains(&outcome.job) {
+            let is_in_batch = batch.is_empty() || batch.contains(&outcome.job);
+            if is_in_batch && outcome.subject == OutcomeSubject::Job {
                 outcome.now.add(Trial {
                     evidence: Evidence::NotRun,
                     ..Trial::default()
@@ -210,10 +225,9 @@ impl JobOutcomes {
     /// Returns whether there are jobs, and each has its result without a further run.
     pub fn are_all_decided(&self) -> bool {
         !self.jobs.is_empty()
-            && self
-                .jobs
-                .iter()
-                .all(|outcome| self.is_decided(&outcome.job))
+            && self.jobs.iter().all(|outcome| {
+                outcome.subject != OutcomeSubject::Job || self.is_decided(&outcome.job)
+            })
     }
 
     /// Returns what was found about the jobs, also without a run.

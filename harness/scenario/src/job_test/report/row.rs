@@ -2,7 +2,7 @@
 
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 
-use super::outcome::{JobOutcome, JobResult};
+use super::outcome::{JobOutcome, JobResult, OutcomeSubject};
 use super::trial::Evidence;
 use crate::accept::{Acceptance, ConcernKind};
 use crate::plural::counted;
@@ -22,7 +22,7 @@ impl JobOutcome {
         {
             details.insert(0, format!("it got as far as `{stage}`"));
         }
-        if self.is_skipped {
+        if self.is_skipped() {
             details.insert(0, SKIPPED.to_owned());
         }
         details.extend(accepted_entries(self.now.all(RunFindingKind::Accepted)));
@@ -54,8 +54,7 @@ impl JobOutcome {
         let place = now.reason.as_ref().and_then(|cause| cause.places.first());
         let place = Vec::from_iter(place.map(ToString::to_string));
         match (now.evidence, &now.reason) {
-            _ if self.is_skipped => return place,
-            (Evidence::Unproven | Evidence::Abandoned, _) if now.runs.is_empty() => return place,
+            _ if self.subject != OutcomeSubject::Job => return place,
             (Evidence::Works | Evidence::Unproven, _) => {}
             (Evidence::NotRun, _) if now.has_started => {
                 return vec!["one of its runs did not take place".to_owned()];
@@ -145,7 +144,7 @@ impl JobOutcome {
     pub(super) fn annotation(&self) -> Option<RunFinding> {
         let mut finding = match &self.now.reason {
             Some(reason) => reason.clone(),
-            None if self.is_skipped => return None,
+            None if self.is_skipped() => return None,
             None => RunFindingKind::Doubt
                 .with(self.details().join("; "))
                 .of_job(&self.job),
