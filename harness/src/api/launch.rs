@@ -5,8 +5,9 @@ use std::time::Instant;
 use futures::future::BoxFuture;
 use rehearse_cluster::Cluster;
 use rehearse_cluster::cluster::{ClusterInternals as _, disclose};
+use rehearse_nomad::client::cause::{self, EventOfTask as _};
 use rehearse_nomad::client::types::{AllocStub, ClientStatus, DeploymentStatus, TaskState};
-use rehearse_nomad::client::{Api, ApiError, DEFAULT_NAMESPACE, cause};
+use rehearse_nomad::client::{Api, ApiError, DEFAULT_NAMESPACE};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::{self, PollError, PollOutcome, eventually};
 use rehearse_nomad::secrets::RunSecrets;
@@ -107,12 +108,9 @@ async fn run(
     Ok(deployment.with_timeout(job.timeout))
 }
 
-/// Puts the cause first, if it is known. `explained` has it and its details.
+/// `explained` has the cause and its details, if they are known.
 fn failure_text(id: &str, observed: String, explained: Option<(String, Vec<String>)>) -> String {
-    let Some((cause, mut details)) = explained else {
-        return format!("job `{id}`: failed: {observed}\n");
-    };
-    details.push(format!("  observed: {observed}"));
+    let (cause, details) = explained.unwrap_or((observed, Vec::new()));
     format!("job `{id}`: failed: {cause}\n{}", details.join("\n"))
 }
 
@@ -156,23 +154,15 @@ async fn first_failure(servers: &AgentDirectory, job: &str, earlier: &[AllocStub
 fn failure_of(alloc: &AllocStub) -> Option<String> {
     const PANIC_AND_ABORT: [&str; 2] = ["101", "134"];
     let mut events = alloc.task_states.values().flat_map(|task| &task.events);
-    let panic = events.find(|event| {
-        event
-            .details
-            .get("exit_code")
-            .is_some_and(|code| PANIC_AND_ABORT.contains(&code.as_str()))
-    });
+    let has_panicked = events.any(|event| PANIC_AND_ABORT.contains(&event.detail("exit_code")));
     let is_unhealthy = alloc
         .deployment_status
         .as_ref()
         .is_some_and(|status| status.healthy == Some(false));
-    let why = match panic {
-        Some(event) => event.display_message.clone(),
-        None if is_unhealthy || alloc.client_status == ClientStatus::Failed => {
-            cause::of(alloc).unwrap_or_default()
-        }
-        None => return None,
-    };
+    if !has_panicked && !is_unhealthy && alloc.client_status != ClientStatus::Failed {
+        return None;
+    }
+    let why = cause::of_failed(alloc).unwrap_or_default();
     Some(format!("`{}` has failed: {why}", alloc.name))
 }
 
@@ -326,17 +316,18 @@ impl Deployment {
         let Err(error) = ended else {
             return output;
         };
+        let allocs = match error {
+            PollError::Hopeless { .. } => allocations_of(&servers, &id).await.unwrap_or_default(),
+            _ => Vec::new(),
+        };
         let mut message = error.to_string();
-        if let Some(reasons) = allocations::reasons(&servers, &id).await {
+        let has_cause = allocs.iter().any(|alloc| failure_of(alloc).is_some());
+        if !has_cause && let Some(reasons) = allocations::reasons(&servers, &id).await {
             message.push_str(&format!("; {reasons}"));
         }
         let logs = output.as_ref().map_or("", |output| &output.merged);
         let problem = self.redacted(format!("{message}\n{logs}"));
 
-        let allocs = match error {
-            PollError::Hopeless { .. } => allocations_of(&servers, &id).await.unwrap_or_default(),
-            _ => Vec::new(),
-        };
         match (output, failing_exit_code(&allocs)) {
             (Ok(output), Some(code)) => Ok(TaskOutput {
                 code,

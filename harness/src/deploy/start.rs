@@ -78,9 +78,16 @@ impl JobsToStart {
         let print = |line: &str| (site.progress)(&escape::line(&format!("job `{id}`: {line}")));
         let within = self.within + healthy_time(&job.fitted.job);
         let result = follow(&site.servers, &launched, within, &print).await;
-        let ending = ending_of(result, start.elapsed());
+        let mut ending = ending_of(result, start.elapsed());
         if ending.state == State::Up {
             return ending;
+        }
+        // The reason may quote a task's last line.
+        if let Some(reason) = &mut ending.reason {
+            self.files
+                .secrets()
+                .with_tokens_of(site.target)
+                .hide(reason);
         }
         ending.explained_by(job.explain(site, given, start.elapsed()).await)
     }

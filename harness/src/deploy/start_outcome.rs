@@ -71,13 +71,13 @@ impl Ending {
         }
     }
 
-    /// Makes a diagnosis the reason, if there is one. The reason that was observed moves below its details.
+    /// Makes a diagnosis the reason, if there is one.
     pub(super) fn explained_by(self, diagnosis: Option<(String, Vec<String>)>) -> Self {
         let Some((cause, mut details)) = diagnosis else {
             return self;
         };
-        if let Some(observed) = &self.reason {
-            details.push(format!("  observed: {observed}"));
+        if self.state == State::NotSettled {
+            details.push(format!("  no result within {}s", self.after.as_secs()));
         }
         Self {
             reason: Some(cause),

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use rehearse_cluster::local::{ClusterRequest, JobNetwork, LocalCluster};
+use rehearse_nomad::client::cause;
 use rehearse_nomad::client::types::AllocStub;
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::escape;
@@ -183,10 +184,11 @@ impl SupportingJobs {
                 continue;
             };
             if !allocation.is_running() || restarts(&allocation) > before {
+                let why = cause::of_failed(&allocation).map(|why| format!(": {why}"));
                 return Err(Failure::input_line(&format!(
                     "the supporting job `{}` did not keep running, so the last run says nothing about your jobs{}",
                     allocation.job_id,
-                    last_exit(&allocation)
+                    why.unwrap_or_default()
                 )));
             }
         }
@@ -249,16 +251,6 @@ impl SupportingJobs {
 fn restarts(allocation: &AllocStub) -> u64 {
     let tasks = allocation.task_states.values();
     tasks.map(|task| task.restarts).sum()
-}
-
-/// Returns what Nomad says about the last task that has ended, as the end of a sentence.
-fn last_exit(allocation: &AllocStub) -> String {
-    let tasks = allocation.task_states.values();
-    let events = tasks.flat_map(|task| &task.events);
-    let exits = events.filter(|event| event.event_type == "Terminated");
-    let last = exits.max_by_key(|event| event.time);
-    last.map(|event| format!(": {}", event.display_message))
-        .unwrap_or_default()
 }
 
 fn own_client(spec: &ClusterSpec) -> AgentName {

@@ -76,6 +76,7 @@ fn main() {
         adopted::tests(),
         agent_files::tests(),
         applications::tests(),
+        applications::causes::tests(),
         applications::changes::tests(),
         applications::folders::tests(),
         applications::hints::tests(),

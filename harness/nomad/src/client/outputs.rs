@@ -7,6 +7,7 @@ use serde::Deserialize;
 
 use super::api::{Api, ApiError};
 use super::calls::segment;
+use super::cause::last_words;
 use super::exchange::{Answer, Exchange};
 use super::query::Query;
 
@@ -76,13 +77,8 @@ impl Api {
     }
 
     /// Returns the last lines that a task has written, without empty ones: those of standard output, then those of
-    /// standard error. `select` chooses among those of each. What cannot be read is left out.
-    pub async fn last_task_output(
-        &self,
-        alloc: &str,
-        task: &str,
-        select: fn(Vec<String>) -> Vec<String>,
-    ) -> Vec<String> {
+    /// standard error. Each ends with its message, if a long trace follows that. What cannot be read is left out.
+    pub async fn last_task_output(&self, alloc: &str, task: &str) -> Vec<String> {
         const BYTES: usize = 32 << 10;
         let mut found = Vec::new();
         for stream in [Stream::Stdout, Stream::Stderr] {
@@ -94,7 +90,7 @@ impl Api {
                 .lines()
                 .map(str::trim_end)
                 .filter(|line| !line.is_empty());
-            found.extend(select(lines.map(without_colours).collect()));
+            found.extend(last_words(lines.map(without_colours).collect()));
         }
         found
     }

@@ -57,9 +57,6 @@ pub enum TimelineEventKind {
     Stalled,
     /// Any other information.
     Note,
-    /// The likely cause of a failure, while the step still waits. It is stored as a note.
-    #[serde(rename = "note", skip_deserializing)]
-    Suspected,
     /// How far a long step is. It is stored as a note.
     #[serde(rename = "note", skip_deserializing)]
     Progress,
@@ -256,13 +253,11 @@ mod tests {
     }
 
     #[test]
-    fn suspicions_and_progress_are_stored_as_notes() {
-        for kind in [TimelineEventKind::Suspected, TimelineEventKind::Progress] {
-            let stored = serde_json::to_value(kind).expect("a word");
-            assert_eq!(stored, "note");
-            let back: TimelineEventKind = serde_json::from_value(stored).expect("our own word");
-            assert_eq!(back, TimelineEventKind::Note);
-        }
+    fn progress_is_stored_as_a_note() {
+        let stored = serde_json::to_value(TimelineEventKind::Progress).expect("a word");
+        assert_eq!(stored, "note");
+        let back: TimelineEventKind = serde_json::from_value(stored).expect("our own word");
+        assert_eq!(back, TimelineEventKind::Note);
     }
 
     #[test]

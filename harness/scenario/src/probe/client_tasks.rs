@@ -198,8 +198,13 @@ fn why_not_running(task: &ClientTask) -> Option<String> {
     if task.is_running == Some(true) || task.events.is_empty() {
         return None;
     }
-    let unnoticed = || "the client has no event of its end, as after a reboot".to_owned();
-    Some(cause::of_task(&task.events).unwrap_or_else(unnoticed))
+    let recent = cause::since_last_start(&task.events);
+    let cause = cause::of_task(&task.events).map(|cause| cause.event);
+    let why = match cause.or(cause::ending(recent).end).or(recent.last()) {
+        Some(event) => event.display_message.trim(),
+        None => "the client has no event of its end, as after a reboot",
+    };
+    Some(why.to_owned())
 }
 
 /// Nomad's own counter of restarts misses the start after a reboot, and includes attempts that have failed.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_nomad::client::cause::{self, EventOfTask, STARTED, TaskCause, TaskCauseKind};
 use rehearse_nomad::client::types::ClientStatus;
 use rehearse_nomad::secrets::RunSecrets;
 use serde::{Deserialize, Serialize};
@@ -58,10 +59,6 @@ pub(crate) struct ReportedTaskEvent {
 /// Nomad's details on how a task has ended.
 pub(crate) const DETAILS: [&str; 4] = ["exit_code", "fails_task", "oom_killed", "signal"];
 
-pub(crate) const STARTED: &str = "Started";
-const TERMINATED: &str = "Terminated";
-const RESTART_SIGNALED: &str = "Restart Signaled";
-
 /// What has made Nomad restart a task that was running.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum RestartReason {
@@ -88,11 +85,17 @@ impl TaskAttempt<'_> {
     }
 }
 
-impl ReportedTaskEvent {
-    pub(crate) fn detail(&self, name: &str) -> &str {
-        self.details.get(name).map_or("", String::as_str)
+impl EventOfTask for ReportedTaskEvent {
+    fn kind(&self) -> &str {
+        &self.kind
     }
 
+    fn detail(&self, name: &str) -> &str {
+        self.details.get(name).map_or("", String::as_str)
+    }
+}
+
+impl ReportedTaskEvent {
     pub(crate) fn is_sigkill(&self) -> bool {
         self.detail("signal") == "9" || self.detail("exit_code") == "137"
     }
@@ -102,7 +105,7 @@ impl ReportedTaskEvent {
     }
 
     pub(crate) fn is_restart(&self) -> bool {
-        self.kind == RESTART_SIGNALED
+        self.kind == "Restart Signaled"
     }
 
     pub(crate) fn restart_reason(&self) -> Option<RestartReason> {
@@ -133,60 +136,46 @@ impl ReportedTask {
         self.lives().iter().any(|life| life.has_crashed)
     }
 
-    /// Returns the events since its last start, the newest first.
-    pub(crate) fn recent_events(&self) -> impl Iterator<Item = &ReportedTaskEvent> {
-        self.events
-            .iter()
-            .rev()
-            .take_while(|event| event.kind != STARTED)
+    /// Returns its newest event, unless that is its start.
+    pub(crate) fn recent_event(&self) -> Option<&ReportedTaskEvent> {
+        cause::since_last_start(&self.events).last()
+    }
+
+    /// Returns the line with which its program has said why it ends.
+    pub(crate) fn last_line(&self) -> Option<&str> {
+        cause::last_line(self.output.as_ref()?)
+    }
+
+    pub(crate) fn cause(&self) -> Option<TaskCause<'_, ReportedTaskEvent>> {
+        cause::of_task(&self.events)
+    }
+
+    fn event_of(&self, kind: TaskCauseKind) -> Option<&ReportedTaskEvent> {
+        let cause = self.cause()?;
+        (cause.kind == kind).then_some(cause.event)
     }
 
     /// Returns why its client could not start it, or had to end it.
     pub(crate) fn start_error(&self) -> Option<&ReportedTaskEvent> {
-        const ERRORS: [&str; 5] = [
-            "Driver Failure",
-            "Failed Artifact Download",
-            "Failed Validation",
-            "Setup Failure",
-            "Task hook failed",
-        ];
-        self.recent_events()
-            .filter(|event| {
-                ERRORS.contains(&event.kind.as_str())
-                    || event.kind == "Killing" && event.detail("fails_task") == "true"
-            })
-            .last()
+        self.event_of(TaskCauseKind::CannotStart)
     }
 
     /// Returns the event that says what its templates still wait for.
     pub(crate) fn missing_data(&self) -> Option<&ReportedTaskEvent> {
-        self.recent_events()
-            .find(|event| event.kind == "Template" && self.lives().is_empty())
+        self.event_of(TaskCauseKind::MissingData)
     }
 
     pub(crate) fn lives(&self) -> Vec<TaskAttempt<'_>> {
-        let mut lives: Vec<TaskAttempt<'_>> = Vec::new();
-        for event in &self.events {
-            match (event.kind.as_str(), lives.last_mut()) {
-                (STARTED, _) => lives.push(TaskAttempt {
-                    start: event,
-                    request: None,
-                    end: None,
-                    has_crashed: false,
-                }),
-                ("Killing" | RESTART_SIGNALED, Some(life)) if life.end.is_none() => {
-                    life.request.get_or_insert(event);
-                }
-                (TERMINATED | "Killed", Some(life)) if life.end.is_none() => {
-                    life.end = Some(event);
-                    life.has_crashed =
-                        life.request.is_none() && !matches!(event.detail("exit_code"), "" | "0");
-                }
-                // Also after exit code 0, if the task should have kept running.
-                ("Restarting" | "Not Restarting", Some(life)) if life.end.is_some() => {
-                    life.has_crashed = life.request.is_none();
-                }
-                _ => {}
+        let mut lives = Vec::new();
+        for attempt in self.events.chunk_by(|_, next| next.kind != STARTED) {
+            if attempt[0].kind == STARTED {
+                let ending = cause::ending(attempt);
+                lives.push(TaskAttempt {
+                    start: &attempt[0],
+                    request: ending.request,
+                    end: ending.end,
+                    has_crashed: ending.has_crashed,
+                });
             }
         }
         lives
@@ -201,6 +190,12 @@ impl ReportedAllocation {
 
     pub(crate) fn has_crashed(&self) -> bool {
         self.tasks.values().any(ReportedTask::has_crashed)
+    }
+
+    /// Returns the way in which its tasks fail, if Nomad reports one.
+    pub(crate) fn cause_kind(&self) -> Option<TaskCauseKind> {
+        let causes = self.tasks.values().filter_map(ReportedTask::cause);
+        causes.map(|cause| cause.kind).min()
     }
 
     pub(crate) fn has_event(&self, kind: &str) -> bool {

@@ -34,7 +34,6 @@ pub fn live_line(
         | TimelineEventKind::RunEnded
         | TimelineEventKind::Workload
         | TimelineEventKind::Note
-        | TimelineEventKind::Suspected
         | TimelineEventKind::Progress => "",
         TimelineEventKind::Injected | TimelineEventKind::Healed => "!",
         TimelineEventKind::LeaderSeen => "~",

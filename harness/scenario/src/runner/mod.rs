@@ -228,7 +228,7 @@ async fn judge(
     let is_complete =
         failed.is_none() && matches!(steps, StepsResult::Passed | StepsResult::Failed { .. });
     if matches!(steps, StepsResult::Inconclusive { .. }) {
-        report.findings.extend(failure_watcher.suspicions());
+        report.findings.extend(failure_watcher.unfinished_waits());
     }
     report.findings.splice(0..0, context.take_findings());
     let seen = diagnosis::observe(context, failure_watcher, failed).await;

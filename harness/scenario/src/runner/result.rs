@@ -3,7 +3,6 @@
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use serde::{Deserialize, Serialize};
 
-use crate::failure_kind::StepFailureKind;
 use crate::job_test::diagnosis::{AfterAccepted, Diagnosis, OTHERS_UNTESTED};
 use crate::report::Verdict;
 use crate::step::StepError;
@@ -126,7 +125,7 @@ impl StepsResult {
                 {
                     // The details say more than the step does.
                     if first.details.is_empty()
-                        && first.kind != StepFailureKind::CannotRun
+                        && !first.is_certain_cause()
                         && !judges_each
                         && why != first.finding.text
                     {

@@ -3,8 +3,8 @@
 use std::time::{Duration, SystemTime};
 
 use rehearse_nomad::client::ApiError;
-use rehearse_nomad::client::cause::AllocationFailureReason;
-use rehearse_nomad::client::types::AllocStub;
+use rehearse_nomad::client::cause::{self, AllocationFailureReason, TaskCauseKind};
+use rehearse_nomad::client::types::{AllocStub, TaskStatus};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::spec::AgentName;
 
@@ -12,13 +12,6 @@ use super::{StepContext, StepError};
 use crate::failure_kind::StepFailureKind;
 use crate::probe::{Condition, RegisteredProbe};
 
-/// The types of events with which a client reports that it cannot start a task.
-const START_ERRORS: [&str; 4] = [
-    "Driver Failure",
-    "Failed Artifact Download",
-    "Failed Validation",
-    "Setup Failure",
-];
 /// Nomad's `EvalNackTimeout`: how long the leader waits for the server that has taken an evaluation.
 const NACK_TIMEOUT: Duration = Duration::from_secs(60);
 /// The most time between the beginning of a server's fault and an evaluation that the server may still have taken.
@@ -71,9 +64,8 @@ fn job_of(context: &StepContext<'_>, that: &Condition) -> Option<String> {
 /// Returns whether a task has not started since its driver, or its preparation, reported an error.
 fn cannot_start(alloc: &AllocStub) -> bool {
     alloc.task_states.values().any(|task| {
-        let newest_first = task.events.iter().rev();
-        let mut since_start = newest_first.take_while(|event| event.event_type != "Started");
-        since_start.any(|event| START_ERRORS.contains(&event.event_type.as_str()))
+        let kind = cause::of_task(&task.events).map(|cause| cause.kind);
+        task.state != TaskStatus::Running && kind == Some(TaskCauseKind::CannotStart)
     })
 }
 

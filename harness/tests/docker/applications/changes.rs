@@ -182,19 +182,11 @@ async fn a_check_that_keeps_failing_is_named_before_its_deadline() {
     let (code, text) = job_test(&sandbox, &options).await;
     assert_eq!(code, 30, "{text}");
     for line in [
-        &[
-            "suspected: ",
-            "`GET /helth`",
-            "HTTP 404",
-            "service.nomad:22",
-        ][..],
-        &["suspected: ", "`GET /helth`", "HTTP 404", "system.nomad:22"],
-        &[
-            "suspected: ",
-            "`GET /health`",
-            "cannot connect",
-            "silent.nomad:20",
-        ],
+        &["waiting for `service.", "`GET /helth`", "HTTP 404"][..],
+        &["waiting for `system.", "`GET /helth`", "HTTP 404"],
+        &["waiting for `silent.", "`GET /health`", "cannot connect"],
+        &["failed: ", "`GET /helth`", "service.nomad:22"],
+        &["failed: ", "`GET /helth`", "system.nomad:22"],
         &["jobs: 0 passed, 3 failed"],
     ] {
         assert_line(&text, line);

@@ -73,7 +73,7 @@ async fn each_job_gets_its_own_answer() {
     for line in [
         &["good ", "passed", "start, rollout, restart", "paused for"][..],
         &["typo ", "failed", "start", "typo.nomad:6"],
-        &["suspected: ", "netcta"],
+        &["failed: ", "netcta"],
         &["crash ", "failed", "start", "jobs/run.sh:2"],
         &["writer ", "failed", "rollout"],
         &["failed: data was lost", "alloc/data/orders"],
@@ -199,7 +199,8 @@ async fn a_program_that_opens_another_port_first_passes() {
         .current_dir(sandbox.folder.path());
     let (code, out, err) = sandbox.texts(command).await;
     assert_eq!(code, 0, "{out}{err}");
-    assert_line(&err, &["suspected: ", "8099"]);
+    assert_line(&err, &["waiting for `web.g[0]`", ":8099", "cannot connect"]);
+    assert!(!err.contains("fail"), "{err}");
 }
 
 async fn the_check_of_files_knows_what_a_run_knows() {

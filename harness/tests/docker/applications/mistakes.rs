@@ -169,6 +169,17 @@ pub const CASES: &[Case] = &[
         ],
     },
     Case {
+        name: "never-started",
+        arguments: "job-start --servers=1 --clients=1",
+        jobs: &[
+            ("invalid", &[(ARGS, "[\"workload\"]\n oom_score_adj = \"high\"")]),
+            ("computed", &[SINGLE, (MORE, "template {\n destination = \"local/a\"\n data = <<E\n{{ with nomadVar `nomad/jobs/computed` }}{{ .a }}{{ end }}\n{{ with nomadVar (print `nodes/` (env `node.unique.name`)) }}{{ .a }}{{ end }}\nE\n }")]),
+        ],
+        next: None,
+        expected: Expected::Fails,
+        lines: &[&["cannot start", "failed to parse config", "invalid.nomad.hcl:"], &["waits for the variable `nodes/client-1`", "computed.nomad.hcl:36"]],
+    },
+    Case {
         name: "wrong-checks",
         arguments: "job-start --servers=1",
         jobs: &[

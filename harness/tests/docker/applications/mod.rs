@@ -1,5 +1,6 @@
 //! `run --job` with small jobs that each have one mistake. The run must name it, with its line.
 
+pub mod causes;
 pub mod changes;
 pub mod folders;
 pub mod hints;

@@ -12,6 +12,7 @@ use super::{Assumption, Changes, ClusterFeatures, JobSettingPath};
 /// Constraints that compare the instances of a group with each other.
 pub(super) const GROUP_WIDE: [&str; 2] = ["distinct_hosts", "distinct_property"];
 const EQUALS: [&str; 4] = ["", "=", "==", "is"];
+const NOMAD_VERSION: &str = "${attr.nomad.version}";
 /// How the names begin that the scheduler can look up.
 const TARGETS: [&str; 7] = [
     "${attr.",
@@ -150,6 +151,17 @@ fn stays(
             ),
         );
     } else {
+        // The user has chosen this version of Nomad, so its clients may well be like those of production.
+        if l_target == NOMAD_VERSION
+            && eligible.oldest_nomad().is_some()
+            && !fact.is_confirmed_by(&eligible.production.facts)
+        {
+            let here = values_here(l_target, eligible);
+            let why = format!(
+                "Nomad would not place this job here, so the {written} was left out: {here}"
+            );
+            changes.warn(setting_path.clone(), why);
+        }
         changes.assume(
             setting_path,
             fact,

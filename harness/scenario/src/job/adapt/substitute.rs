@@ -60,6 +60,16 @@ impl Substitute {
         Self::for_programs(RunFindingKind::Substitute.with(text))
     }
 
+    /// Returns the substitute for a key, a variable or a secret for which a template has waited in vain.
+    pub(crate) fn missing_data(fact: &Assumption) -> Self {
+        let text = format!("it works only if {}", fact.statement());
+        let mut finding = RunFindingKind::Substitute.with(text);
+        if let Some(option) = fact.option() {
+            finding = finding.with_remedy(". ", format!("To test it, add `{option}`"));
+        }
+        Self::for_programs(finding)
+    }
+
     /// Returns the substitute for a host outside of the cluster: a name that did not resolve, or else a refused connection.
     pub(crate) fn closed_network(name: Option<&str>, is_of_client: bool) -> Self {
         let network = if is_of_client {

@@ -953,6 +953,28 @@ fn an_assumption_has_its_line_and_only_its_own_fact_confirms_it() {
 }
 
 #[test]
+fn a_constraint_that_excludes_the_tested_nomad_gets_a_warning() {
+    let confirmed = "attr.nomad.version semver < 1.3.0";
+    for (wanted, fact, expected) in [
+        ("< 1.3.0", "", true),
+        ("< 1.3.0", confirmed, false),
+        (">= 1.3.0", "", false),
+    ] {
+        let mut features = features();
+        let attributes = &mut features.nodes[0].attributes;
+        attributes.insert("nomad.version".to_owned(), "1.11.3".to_owned());
+        features.production.facts.push(fact.to_owned());
+        let constraint =
+            json!({ "LTarget": "${attr.nomad.version}", "Operand": "semver", "RTarget": wanted });
+        let job = json!({ "ID": "job", "Constraints": [constraint], "TaskGroups": [] });
+        let changes = ParsedJob::of(job).fitted(&features).changes;
+        let mut all = changes.all().iter();
+        let warns = all.any(|it| it.kind == ChangeKind::Warning && it.what.contains("`1.11.3`"));
+        assert_eq!(warns, expected, "{wanted}, {fact}");
+    }
+}
+
+#[test]
 fn a_template_that_reads_consul_only_with_our_setting_is_an_assumption() {
     use rehearse_nomad::agent_config::CLIENT_CONSUL_TOKEN;
 

@@ -14,8 +14,7 @@ impl Instance<'_> {
     pub(super) fn clue(&self, task: &str) -> Option<RunFinding> {
         let task = self.tasks().find(|other| other.name == task)?;
         self.clue_in_line_number(&task).or_else(|| {
-            let (word, places) =
-                self.line_named_in(super::output::message(task.seen)?, &task.spot)?;
+            let (word, places) = self.line_named_in(task.seen.last_line()?, &task.spot)?;
             let text = format!("its output names `{word}` ({})", places.join(", "));
             Some(problem(text).at_all(places))
         })

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use rehearse_nomad::client::cause::EventOfTask as _;
 use rehearse_nomad::client::types::{ClientStatus, DeploymentStatus};
 use rehearse_nomad::finding::RunFinding;
 
@@ -67,7 +68,7 @@ pub(super) fn incidents(seen: &RunObservations, group: &Group<'_>) -> Vec<Incide
             let weight = weigh_crash(&instance, task, end);
             found.push(
                 Incident::new(group, RequestFailureCause::Crash, time, crash, weight)
-                    .with_details(instance.details(false)),
+                    .with_details(instance.output(Some(task))),
             );
         } else if let Some(request) = life.request.filter(|request| {
             request
@@ -181,10 +182,7 @@ pub(super) fn failed_reload(group: &Group<'_>) -> Option<RunFinding> {
             .tasks
             .get(query.task["Name"].as_str()?)
             .filter(|task| task.is_running())?;
-        let event = task
-            .recent_events()
-            .next()
-            .filter(|event| event.at_ms > 0.0)?;
+        let event = task.recent_event().filter(|event| event.at_ms > 0.0)?;
         let outline = &version.lines.outline;
         match event.kind.as_str() {
             "Task hook failed" if query.template.change_mode == "script" => {
@@ -211,15 +209,15 @@ fn describe_crash(
     let Instance { group, alloc, .. } = instance;
     let title = group.task_title(alloc, task);
     let after = seconds(end.at_ms - start.at_ms);
+    let last = alloc.tasks[task].last_line();
+    let output = last.map_or(String::new(), |line| format!(": `{line}`"));
     if end.is_out_of_memory() {
         let place = group.place(alloc, &GroupSetting::Memory(task.to_owned()));
         let text = format!(
             "{title} was killed {after} after its start, because it needed more than its `memory`"
         );
-        return problem(text).naming(place);
+        return problem(text).naming(place).followed_by(output);
     }
-    let last = super::output::message(&alloc.tasks[task]);
-    let output = last.map_or(String::new(), |line| format!(": `{line}`"));
     let text = format!(
         "{title} exited with {}, {after} after its start{output}",
         end.detail("exit_code")

@@ -5,13 +5,14 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use rehearse_nomad::client::types::{ClientStatus, DeploymentStatus};
-use rehearse_nomad::finding::RunFinding;
+use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::poll;
 use rehearse_nomad::timeline::{TimelineEventKind, millis};
 
+use super::history::may_have_unread_output;
 use super::inspect::inspect;
 use super::instance::Instance;
-use super::{Group, History, RunObservations, crashes, data, gaps, observe};
+use super::{Group, History, RunObservations, data, gaps, observe, seconds};
 use crate::failure_kind::StepFailureKind;
 use crate::job::adapt::NETWORK_TASK;
 use crate::job::{JobsAtStart, healthy_deadline};
@@ -19,24 +20,25 @@ use crate::probe::{Condition, DeploymentProbe, own_services};
 use crate::report::allocations::{ReportedAllocation, ReportedTaskEvent, hide_secrets};
 use crate::step::{Step, StepContext, StepError, StepPosition};
 
-const INTERVAL: Duration = Duration::from_secs(1);
+const INTERVAL: Duration = Duration::from_millis(250);
 /// How long the scheduler and templates may take to react to a change.
 const REACTS_WITHIN: Duration = Duration::from_secs(10);
 /// An instance that is not ready at this age is inspected, because Nomad may end it before the run does.
 const INSPECT_AFTER_MS: f64 = 6_000.0;
-/// With this interval, a check that keeps failing is named within 15 s.
 const INSPECT_EVERY_MS: f64 = 8_000.0;
 /// How long no allocation must have become healthy before the rest count as stragglers. Twice this time must be left
 /// until their deadline, so that another cluster pays off.
 const STRAGGLES_AFTER: Duration = Duration::from_secs(30);
-/// The beginning of the text about a likely cause.
-const SUSPECTED: &str = "suspected: ";
+/// An instance that is not ready this long after its `min_healthy_time` is shown to the user, and then at most this
+/// often, if its state has changed.
+const SHOW_AFTER_MS: f64 = 15_000.0;
 
 /// Watches the user's jobs while a step waits for them, and ends the wait when the result is certain.
 pub(crate) struct FailureWatcher {
-    /// Why instances seem not to become healthy, by the title of their group. A suspicion ends no run: a program that
-    /// starts slowly may have only another port open, or answer 404, until its deadline.
-    suspicions: BTreeMap<String, RunFinding>,
+    /// Whether the last step has not got to the end of its wait for the jobs.
+    is_waiting: bool,
+    /// When the state of each late group was last shown, and that state, by the group's title.
+    shown: BTreeMap<String, (f64, String)>,
     pub(super) history: History,
     pub(super) seen: RunObservations,
     /// Since when the scheduler has found no node, while nothing else has changed.
@@ -53,11 +55,6 @@ impl FailureWatcher {
             seen.were_running = scenario_jobs.at_start == JobsAtStart::Running;
         }
         for mistake in &seen.mistakes {
-            context.recorder.record(
-                TimelineEventKind::Suspected,
-                None,
-                format!("{SUSPECTED}{}", mistake.text),
-            );
             for job in mistake.jobs() {
                 context.drop_job(job, &mistake.text, false, true);
             }
@@ -65,14 +62,31 @@ impl FailureWatcher {
         Self {
             history: History::start(context, head_start).await,
             seen,
-            suspicions: BTreeMap::new(),
+            is_waiting: false,
+            shown: BTreeMap::new(),
             blocked_since_ms: None,
         }
     }
 
-    /// Returns what was suspected last, for a run that has not come to its end.
-    pub(crate) fn suspicions(&self) -> impl Iterator<Item = RunFinding> {
-        self.suspicions.values().cloned()
+    /// Returns why instances were not ready yet, for a run that was cut short while it waited for them.
+    pub(crate) fn unfinished_waits(&self) -> Vec<RunFinding> {
+        if !self.is_waiting {
+            return Vec::new();
+        }
+
+        let seen = &self.seen;
+        let mut findings = Vec::new();
+        for group in &seen.groups() {
+            if let Some(alloc) = most_telling(seen, group)
+                && (alloc.cause_kind().is_some() || seen.inspections.contains_key(&alloc.id))
+            {
+                let instance = Instance { seen, group, alloc };
+                let mut finding = instance.why_unready().after("so far: ");
+                finding.kind = RunFindingKind::Doubt;
+                findings.push(finding.about(instance.job()));
+            }
+        }
+        findings
     }
 
     /// Looks at what containers that may keep data have written, before a step replaces them.
@@ -107,15 +121,28 @@ impl FailureWatcher {
         if may_replace_containers(step) {
             Box::pin(self.read_containers(context)).await;
         }
-        let mut playing = step.play(context, position);
+        self.is_waiting = false;
         if self.seen.jobs.is_empty() || !waits_for_jobs(step, context) {
-            return playing.await;
+            return step.play(context, position).await;
         }
+        let outcome = self.watch(step, context, position).await;
+        self.is_waiting &= matches!(outcome, Err(StepError::Inconclusive { .. }));
+        outcome
+    }
+
+    async fn watch(
+        &mut self,
+        step: &Step,
+        context: &StepContext<'_>,
+        position: StepPosition,
+    ) -> Result<String, StepError> {
+        let mut playing = step.play(context, position);
+        let interval = INTERVAL.max(context.inputs.pause_between_looks());
         self.blocked_since_ms = None;
         loop {
             tokio::select! {
                 outcome = &mut playing => return outcome,
-                () = poll::rest(INTERVAL) => {}
+                () = poll::rest(interval) => {}
             }
             let mut look = Box::pin(self.hopeless_jobs(context));
             let hopeless = tokio::select! {
@@ -152,7 +179,7 @@ impl FailureWatcher {
             .retain(|alloc| !dropped.contains_key(&alloc.job));
         if context.ledger.ever_touched().is_empty() {
             self.inspect_late_instances(context).await;
-            self.update_suspicions(context, patience);
+            self.show_late_instances(context);
             self.report_stragglers(context);
             let mut jobs = self.cannot_start(patience);
             jobs.extend(self.dead_jobs(context).await);
@@ -257,54 +284,36 @@ impl FailureWatcher {
         }
     }
 
-    /// Prints each new suspicion at once.
-    fn update_suspicions(&mut self, context: &StepContext<'_>, patience_ms: f64) {
+    /// Says what the run waits for, and names no cause: a program that starts slowly may have only another port open,
+    /// or answer 404, until its deadline.
+    fn show_late_instances(&mut self, context: &StepContext<'_>) {
+        self.is_waiting = true;
         hide_secrets(context.recorder.secrets(), &mut self.seen.allocations);
         let (seen, now) = (&self.seen, self.seen.end_ms);
-        let groups = seen.groups();
-        for group in &groups {
-            let Some(alloc) = awaited(seen, group).next() else {
-                self.suspicions.remove(&group.title());
+        for group in &seen.groups() {
+            let Some(alloc) = most_telling(seen, group) else {
                 continue;
             };
-            // A template rightly waits for the service of a job that is still starting.
-            let mut needed = groups
-                .iter()
-                .filter(|other| group.job.needs.contains(&other.job.id));
-            let may_wait = needed.any(|other| {
-                other
-                    .ready_times(now)
-                    .all(|ready| now < ready + patience_ms)
-            });
-            let wait_ms = if may_wait {
-                f64::INFINITY
-            } else {
-                patience_ms / 2.0
-            };
-            let instance = Instance { seen, group, alloc };
-            let crash = crashes::first_crash(&instance);
-            // The crash of an old version ends its wait soon, and is no news about the change.
-            let is_old_crash = crash.is_some() && group.is_from_before_change(alloc);
-            let suspicion = crash.or_else(|| {
-                instance
-                    .suspicion(wait_ms)
-                    .filter(|_| now > alloc.created_ms + INSPECT_AFTER_MS)
-            });
-            let Some(mut finding) = suspicion else {
+            let written = group.written(alloc);
+            let min_healthy = written["Update"]["MinHealthyTime"].as_u64().unwrap_or(0);
+            let late_ms = alloc.created_ms + millis(Duration::from_nanos(min_healthy));
+            let last = self.shown.get(&group.title());
+            let (since_ms, known) = last.map_or((0.0, ""), |(at_ms, state)| (*at_ms, state));
+            let state = Instance { seen, group, alloc }.facts().join("; ");
+            if now < late_ms.max(since_ms) + SHOW_AFTER_MS || state == known {
                 continue;
-            };
-            finding.kind = rehearse_nomad::finding::RunFindingKind::Doubt;
-            finding.subjects = vec![rehearse_nomad::finding::RunFindingSubject::Job(
-                alloc.job.clone(),
-            )];
-            let finding = finding.after(SUSPECTED);
-            let old = self.suspicions.get(&group.title());
-            if !is_old_crash && old.is_none_or(|old| old.places != finding.places) {
-                context
-                    .recorder
-                    .record(TimelineEventKind::Suspected, None, &finding.text);
             }
-            self.suspicions.insert(group.title(), finding);
+
+            let mut waited = seconds(now - alloc.created_ms);
+            if group.job.is_service() {
+                let deadline = seconds(millis(healthy_deadline(written)));
+                waited += &format!(" of its `healthy_deadline` of {deadline}");
+            }
+            let line = format!("waiting for `{}` ({waited}): {state}", alloc.name);
+            context
+                .recorder
+                .record(TimelineEventKind::Progress, None, line);
+            self.shown.insert(group.title(), (now, state));
         }
     }
 
@@ -353,7 +362,7 @@ impl FailureWatcher {
         let seen = &self.seen;
         let mut inspections = Vec::new();
         for group in seen.groups() {
-            let Some(alloc) = awaited(seen, &group).next() else {
+            let Some(alloc) = most_telling(seen, &group) else {
                 continue;
             };
             let due_ms = match seen.inspections.get(&alloc.id) {
@@ -383,6 +392,11 @@ fn awaited<'s>(
             && inspection.is_some_and(|last| last.first_failed_check().is_some())
     });
     group.unready(seen.end_ms).chain(failing)
+}
+
+/// Returns the first of them, or rather one of which Nomad reports a failure.
+fn most_telling<'s>(seen: &RunObservations, group: &Group<'s>) -> Option<&'s ReportedAllocation> {
+    awaited(seen, group).min_by_key(|alloc| alloc.cause_kind().is_none())
 }
 
 fn may_replace_containers(step: &Step) -> bool {
@@ -452,8 +466,12 @@ fn is_stuck(
         .count()
         == 1;
     // Otherwise, it may have crashed because its template did not know a new instance yet.
-    let is_undisturbed = |start: f64| settled_ms == 0.0 || start > settled_ms + patience_ms;
-    let is_one_enough = group.job.ends_at_first_crash && group.job.has_next();
+    let needs_no_other = group.job.needs.is_empty() && group.job.last().groups().len() == 1;
+    let is_undisturbed =
+        |start: f64| needs_no_other || settled_ms == 0.0 || start > settled_ms + patience_ms;
+    let mut crashed = alloc.tasks.values().filter(|task| task.has_crashed());
+    let has_last_line = crashed.all(|task| !may_have_unread_output(task, now));
+    let is_one_enough = group.job.ends_at_first_crash && group.job.has_next() && has_last_line;
     let keeps_crashing = is_alone
         && group.job.is_service()
         && first.zip(crashes.last()).is_some_and(|(first, last)| {

@@ -7,6 +7,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use futures::future::join_all;
 use rehearse_nomad::client::Api;
+use rehearse_nomad::client::cause::STARTED;
 use rehearse_nomad::client::types::{AllocStub, ClientStatus};
 use rehearse_nomad::directory::{AgentDirectory, MaybeStale};
 use rehearse_nomad::poll;
@@ -17,9 +18,7 @@ use tokio::task::JoinSet;
 
 use super::data;
 use crate::job::{JobsAtStart, ScenarioJob};
-use crate::report::allocations::{
-    DETAILS, ReportedAllocation, ReportedTask, ReportedTaskEvent, STARTED,
-};
+use crate::report::allocations::{DETAILS, ReportedAllocation, ReportedTask, ReportedTaskEvent};
 use crate::step::StepContext;
 use crate::step::inputs::StepInputs;
 
@@ -213,9 +212,7 @@ impl Reader {
                 let api = api.timeout(ANSWER_WITHIN);
                 // Finds a server that answers.
                 api.leader().await?;
-                Ok(api
-                    .last_task_output(alloc, task, super::output::last_words)
-                    .await)
+                Ok(api.last_task_output(alloc, task).await)
             });
             let lines = lines.await.unwrap_or_default();
             if let Some(alloc) = self.lock().get_mut(alloc)
@@ -336,7 +333,7 @@ impl Reader {
     }
 }
 
-fn may_have_unread_output(task: &ReportedTask, now_ms: f64) -> bool {
+pub(super) fn may_have_unread_output(task: &ReportedTask, now_ms: f64) -> bool {
     let Some(output) = &task.output else {
         return true;
     };

@@ -1,5 +1,6 @@
 //! One allocation together with its job's file, and the facts about it that a failure shows.
 
+use rehearse_nomad::client::cause;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject};
 use serde_json::Value;
 
@@ -74,35 +75,56 @@ impl<'s> Instance<'s> {
 
     /// Returns the last words of each task. With `with_facts`, all else that was seen comes first.
     pub(super) fn details(&self, with_facts: bool) -> Vec<RunFinding> {
-        let job = RunFindingSubject::Job(self.group.job.id.clone());
         let mut details = Vec::new();
         if with_facts {
             for fact in self.facts() {
-                details.push(RunFindingKind::Seen.with(fact).about(job.clone()));
+                details.push(RunFindingKind::Seen.with(fact).about(self.job()));
             }
         }
-        for task in self.tasks() {
-            let mut lines = task.seen.output.clone().unwrap_or_default();
-            lines.dedup();
-            lines.truncate(super::output::cause(&lines).map_or(0, |at| at + 1));
-            for line in &lines[lines.len().saturating_sub(LAST_WORDS)..] {
-                let text = format!("{}: {}", task.name, line.trim());
-                details.push(RunFindingKind::Output.with(text).about(job.clone()));
-            }
-        }
+        details.extend(self.output(None));
         details
     }
 
-    fn facts(&self) -> Vec<String> {
+    /// Returns the last words of each task, without the last line of the one that the cause has `quoted`.
+    pub(super) fn output(&self, quoted: Option<&str>) -> Vec<RunFinding> {
+        let mut findings = Vec::new();
+        for task in self.tasks() {
+            let before = cause::before_last_line(task.seen.output.as_deref().unwrap_or_default());
+            let mut lines = Vec::from_iter(before.iter().map(|line| line.trim()));
+            lines.extend(task.seen.last_line());
+            lines.dedup();
+            lines.drain(..lines.len().saturating_sub(LAST_WORDS));
+            if quoted == Some(task.name) {
+                // Each attempt of a task prints the same.
+                lines.retain(|line| Some(*line) != task.seen.last_line());
+            }
+            for line in lines {
+                let text = format!("{}: {line}", task.name);
+                findings.push(RunFindingKind::Output.with(text).about(self.job()));
+            }
+        }
+        findings
+    }
+
+    pub(super) fn job(&self) -> RunFindingSubject {
+        RunFindingSubject::Job(self.group.job.id.clone())
+    }
+
+    /// Returns the state of each task, and the result of each check. They blame nothing.
+    pub(super) fn facts(&self) -> Vec<String> {
         let mut facts = Vec::new();
         for task in self.tasks() {
             let name = task.name;
-            let state = match (task.seen.lives().len(), task.seen.is_running()) {
-                (0, _) => "never started".to_owned(),
+            let mut state = match (task.seen.lives().len(), task.seen.is_running()) {
+                (0, _) => "has not started".to_owned(),
                 (1, true) => "runs".to_owned(),
                 (1, false) => "has ended".to_owned(),
                 (starts, _) => format!("was started {starts} times"),
             };
+            let event = task.seen.missing_data().or(task.seen.recent_event());
+            if let Some(event) = event.filter(|_| !task.seen.is_running()) {
+                state += &format!(" ({})", event.message);
+            }
             let open = match self
                 .inspection()
                 .and_then(|inspection| inspection.listeners.get(name))

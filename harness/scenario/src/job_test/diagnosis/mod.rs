@@ -14,9 +14,9 @@ mod gaps;
 mod history;
 mod inspect;
 mod instance;
+mod missing_data;
 mod observe;
 mod observed;
-mod output;
 pub(crate) mod reporting;
 mod requests;
 mod stages;
@@ -37,7 +37,7 @@ pub(crate) use self::untested::{blocked_for_scenario, states, suspects, take_unt
 use crate::failure_kind::StepFailureKind;
 use crate::job::adapt::json::{list, text};
 use crate::job::adapt::{JobSettingPath, NETWORK_TASK};
-use crate::job::observed::{JobSymptom, signature};
+use crate::job::observed::{JobSymptom, RequestFailureCause, signature};
 use crate::job::{GroupSetting, ScenarioJob, UserJobVersion};
 use crate::report::allocations::ReportedAllocation;
 use crate::workload::ServiceLoadResult;
@@ -87,6 +87,15 @@ impl Diagnosis {
 
     pub(crate) fn fails(&self) -> bool {
         self.finding.kind == RunFindingKind::Problem
+    }
+
+    /// Returns whether a task cannot run, or has crashed. The failure of a step then only follows from that.
+    pub(crate) fn is_certain_cause(&self) -> bool {
+        let is_crash = matches!(
+            self.symptom,
+            Some(JobSymptom::Incident(_, RequestFailureCause::Crash))
+        );
+        is_crash || self.kind == StepFailureKind::CannotRun
     }
 }
 
@@ -236,7 +245,7 @@ impl<'s> Group<'s> {
         })
     }
 
-    /// Returns the instance that best shows why a step has waited in vain.
+    /// Returns the instance that best shows why a step has waited in vain. What Nomad reports comes before any guess.
     fn troubled(&self, seen: &RunObservations) -> Option<&'s ReportedAllocation> {
         let given_up = self.iter().filter(|alloc| {
             // Without a deployment, nothing calls it unhealthy, and its replacement may not have failed yet.
@@ -255,7 +264,10 @@ impl<'s> Group<'s> {
             .chain(waiting)
             .filter(|_| seen.has_waited_for(&self.job.id))
             .min_by_key(|alloc| {
+                let kind = alloc.cause_kind();
                 (
+                    kind.is_none(),
+                    kind,
                     !alloc.is_unhealthy,
                     !seen.inspections.contains_key(&alloc.id),
                 )

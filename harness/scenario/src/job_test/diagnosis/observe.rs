@@ -270,10 +270,7 @@ impl RunObservations {
                 {
                     reads.push(async move {
                         let lines = context.agents.ask(|api| async move {
-                            Ok(api
-                                .timeout(ANSWER_WITHIN)
-                                .last_task_output(id, name, super::output::last_words)
-                                .await)
+                            Ok(api.timeout(ANSWER_WITHIN).last_task_output(id, name).await)
                         });
                         task.output = lines.await.ok();
                     });

@@ -2,7 +2,6 @@
 
 use std::net::SocketAddr;
 
-use rehearse_hcl::nearest;
 use rehearse_nomad::client::types::ClientStatus;
 use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::timeline::millis;
@@ -10,10 +9,10 @@ use serde_json::Value;
 
 use super::inspect::{CheckResponse, Inspection};
 use super::instance::{Instance, InstanceTask};
-use super::{Diagnosis, Group, ReportedAllocation, RunObservations, problem, seconds};
+use super::{Diagnosis, Group, ReportedAllocation, RunObservations, crashes, problem, seconds};
 use crate::failure_kind::StepFailureKind;
-use crate::job::adapt::json::{blocks, list, services, strings, text, unknown_port};
-use crate::job::adapt::{JobSettingPath, has_word, queries};
+use crate::job::adapt::JobSettingPath;
+use crate::job::adapt::json::{blocks, services, strings, text, unknown_port};
 use crate::job::healthy_deadline;
 use crate::job::observed::JobSymptom;
 use crate::job::stage::TaskStage;
@@ -35,11 +34,7 @@ pub(super) fn explain(seen: &RunObservations, group: &Group<'_>) -> Option<Diagn
         let is_same = (&other.name, other.version) == (&alloc.name, alloc.version);
         is_same && other.id != alloc.id && other.lives().any(|life| life.has_crashed)
     };
-    let (finding, kind) = if let Some(why) = instance
-        .start_error()
-        .or_else(|| instance.missing_data())
-        .or_else(|| instance.ended_by_leader())
-    {
+    let (finding, kind) = if let Some(why) = instance.cannot_run() {
         (why, StepFailureKind::CannotRun)
     } else if alloc.lives().any(|life| life.has_crashed) && !group.runs_main_tasks(alloc) {
         // `crashes` explains it.
@@ -52,6 +47,7 @@ pub(super) fn explain(seen: &RunObservations, group: &Group<'_>) -> Option<Diagn
             .any(|other| {
                 other.is_unhealthy
                     || other.status == ClientStatus::Failed
+                    || other.cause_kind().is_some() && other.healthy_ms.or(other.stop_ms).is_none()
                     || replaces_crashed(other)
             })
     {
@@ -112,40 +108,16 @@ pub(super) fn closed_ports(seen: &RunObservations, group: &Group<'_>) -> Option<
 }
 
 impl Instance<'_> {
-    /// Returns what seems to keep it from becoming healthy.
-    pub(super) fn suspicion(&self, patience_ms: f64) -> Option<RunFinding> {
-        const PRESTART_MS: f64 = 20_000.0;
-        /// How long a program may take to open its port, before its check is named.
-        const LISTENS_WITHIN_MS: f64 = 5_000.0;
-        let age_ms = self.seen.end_ms - self.alloc.created_ms;
-        // On a busy machine, a template also waits a moment for what exists.
-        let mut waits = self.tasks().filter_map(|task| task.seen.missing_data());
-        let has_waited = waits.any(|event| self.seen.end_ms > event.at_ms + patience_ms);
-        if let Some(why) = self
-            .start_error()
-            .or(self.missing_data().filter(|_| has_waited))
-            .or(self
-                .waits_for_prestart()
-                .filter(|_| age_ms > PRESTART_MS.max(patience_ms)))
-            .or_else(|| self.restarted_while_starting())
-        {
-            return Some(why);
-        }
-        let (inspection, written) = (self.inspection()?, self.group.written(self.alloc));
-        if let Some((why, _)) = self.first_wrong_answer() {
-            return Some(why);
-        }
-        let running_ms = inspection.at_ms - self.alloc.started_ms()?;
-        if let Some(answer) = inspection.first_failed_check() {
-            return (running_ms > LISTENS_WITHIN_MS).then(|| self.failed_check(answer));
-        }
+    /// Returns why it is not healthy yet, for a run that ends before Nomad has decided.
+    pub(super) fn why_unready(&self) -> RunFinding {
+        let reported = self.cannot_run().or_else(|| crashes::first_crash(self));
+        reported.unwrap_or_else(|| self.not_healthy().0)
+    }
 
-        // Only Consul knows the result of the other types.
-        let mut checks = services(written).flat_map(|(_, service)| list(service, "Checks"));
-        let other = checks.find(|check| !matches!(text(check, "Type"), "http" | "tcp"))?;
-        let has_run = running_ms > other["Interval"].as_f64()? / 1e6 + 1_000.0;
-        let (why, _) = self.given_up().filter(|_| has_run)?;
-        Some(why)
+    fn cannot_run(&self) -> Option<RunFinding> {
+        self.start_error()
+            .or_else(|| self.missing_data())
+            .or_else(|| self.ended_by_leader())
     }
 
     fn failed_check(&self, answer: &CheckResponse) -> RunFinding {
@@ -198,40 +170,6 @@ impl Instance<'_> {
         vec![self.place(&task.spot.join(setting))]
     }
 
-    fn missing_data(&self) -> Option<RunFinding> {
-        let (task, event) = self
-            .tasks()
-            .find_map(|task| task.seen.missing_data().map(|event| (task, event)))?;
-        let all = queries::of_job(&self.group.version(self.alloc).job).into_iter();
-        let asked = all.filter(|query| {
-            query.call.function != "nomadVarExists"
-                && query.block.owner == task.spot.owner
-                && !query.path().is_empty()
-                && has_word(&event.message, query.path())
-        });
-        let title = self.title(&task);
-        let waiting = problem(format!("{title} never started, because a template"));
-        let Some(query) = asked.max_by_key(|query| query.path().len()) else {
-            let waiting = waiting.naming(self.place(&task.spot.join("template")));
-            return Some(waiting.followed_by(format!(" waits: {}", event.message)));
-        };
-        let (path, existing) = (query.path(), self.seen.variables.iter().map(String::as_str));
-        let what = match (query.call.function.as_str(), nearest(path, existing)) {
-            ("nomadVar", Some(known)) if known == path => {
-                format!("the variable `{path}`, which it may not read")
-            }
-            ("nomadVar", Some(known)) => {
-                format!("the variable `{path}`, which does not exist (did you mean `{known}`?)")
-            }
-            ("nomadVar", None) => format!("the variable `{path}`, which does not exist"),
-            (function, _) => {
-                format!("`{function} \"{path}\"`, which does not exist or which it may not read")
-            }
-        };
-        let waiting = waiting.naming(self.place(&query.spot()));
-        Some(waiting.followed_by(format!(" waits for {what}")))
-    }
-
     fn ended_by_leader(&self) -> Option<RunFinding> {
         if !self.alloc.has_event("Leader Task Dead") {
             return None;
@@ -250,10 +188,13 @@ impl Instance<'_> {
         Some(problem(text).naming(self.place(&leader.spot.join("leader"))))
     }
 
+    /// Returns a main task that has never started.
+    fn unstarted_task(&self) -> Option<InstanceTask<'_>> {
+        let mut tasks = self.tasks();
+        tasks.find(|task| task.written["Lifecycle"].is_null() && task.seen.lives().is_empty())
+    }
+
     fn waits_for_prestart(&self) -> Option<RunFinding> {
-        let waiting = self
-            .tasks()
-            .find(|task| task.written["Lifecycle"].is_null() && task.seen.lives().is_empty());
         let blocking = self.tasks().find(|task| {
             task.written["Lifecycle"]["Hook"] == "prestart"
                 && task.written["Lifecycle"]["Sidecar"] != true
@@ -262,7 +203,7 @@ impl Instance<'_> {
                     .last_life()
                     .is_some_and(|life| life.end.is_none() || life.request.is_some())
         });
-        let (title, blocking) = (self.title(&waiting?), blocking?);
+        let (title, blocking) = (self.title(&self.unstarted_task()?), blocking?);
         let why = format!(
             "{title} never started, because the prestart task `{}` has not ended",
             blocking.name
@@ -409,9 +350,17 @@ impl Instance<'_> {
             })
             .collect();
         let (inspection, deadline_ms) = (self.inspection()?, millis(healthy_deadline(written)));
-        if self.alloc.healthy_ms.is_some() {
+        // The check of a task that has not started fails for that reason.
+        let has_started = self.alloc.started_ms().is_some() && self.unstarted_task().is_none();
+        if self.alloc.healthy_ms.is_some() || !has_started {
             return None;
         }
+        // Without a port to ask, no connection was made.
+        let (responds, accepts) = if inspection.answers.is_empty() {
+            ("has started", "has started")
+        } else {
+            ("responds", "accepts connections")
+        };
         let rare = inspection.answers.iter().find(|answer| {
             answer
                 .limits_ms
@@ -429,7 +378,7 @@ impl Instance<'_> {
                 let (setting_path, check) = checks
                     .iter()
                     .min_by_key(|(_, check)| matches!(text(check, "Type"), "" | "http" | "tcp"))?;
-                let why = problem(format!("`{name}` accepts connections, but its check"))
+                let why = problem(format!("`{name}` {accepts}, but its check"))
                     .naming(self.place(&setting_path.join("command")))
                     .followed_by(format!(" fails: {output}").trim_end_matches([':', ' ']));
                 let kind = if check["Type"] == "script" {
@@ -439,10 +388,10 @@ impl Instance<'_> {
                 };
                 return Some((why, kind));
             }
-            (None, None, None) => {
-                problem("it responds, but has not for its whole `min_healthy_time`")
-                    .naming(self.update_place("min_healthy_time"))
-            }
+            (None, None, None) => problem(format!(
+                "it {responds}, but was not healthy for its whole `min_healthy_time`"
+            ))
+            .naming(self.update_place("min_healthy_time")),
             (
                 Some(CheckResponse {
                     subject,

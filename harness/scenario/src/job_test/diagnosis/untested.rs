@@ -58,6 +58,7 @@ pub(super) fn suspected_substitutes(seen: &RunObservations, job: &ScenarioJob) -
         return Vec::new();
     }
     let mut suspects = Vec::new();
+    let mut missing = Vec::new();
     // A job that has worked loses another one whose new version does not run here.
     for other in missing_jobs(seen, job).filter(|other| other.has_next() && seen.were_running) {
         suspects.push(Substitute::missing_job(&other.id));
@@ -73,6 +74,9 @@ pub(super) fn suspected_substitutes(seen: &RunObservations, job: &ScenarioJob) -
                 let Some(own) = suspects_of_task(group.written(alloc), &task, &substitutes) else {
                     return Vec::new();
                 };
+                if let Some((.., fact)) = task.missing() {
+                    missing.push(Substitute::missing_data(&fact));
+                }
                 for substitute in own {
                     if suspects
                         .iter()
@@ -84,7 +88,15 @@ pub(super) fn suspected_substitutes(seen: &RunObservations, job: &ScenarioJob) -
             }
         }
     }
-    suspects
+
+    // Nomad has named what is missing, so the other substitutes would only be guesses.
+    missing.sort_by(|a, b| a.finding.text.cmp(&b.finding.text));
+    missing.dedup();
+    if missing.is_empty() {
+        suspects
+    } else {
+        missing
+    }
 }
 
 /// Returns the substitutes of an instance, without those with which the programs of the old version have worked.

@@ -7,7 +7,7 @@ use rehearse_nomad::spec::{AgentName, Role};
 use serde_json::Value;
 
 use super::*;
-use crate::report::allocations::{ReportedTask, ReportedTaskEvent, STARTED};
+use crate::report::allocations::{ReportedTask, ReportedTaskEvent};
 use crate::report::tests::to_index;
 use crate::report::{Configuration, Report, SCHEMA, Verdict};
 
@@ -207,7 +207,7 @@ fn between<'h>(html: &'h str, open: &str, close: &str) -> Vec<&'h str> {
 fn healthy_allocation() -> ReportedAllocation {
     let start = ReportedTaskEvent {
         at_ms: 1_500.0,
-        kind: STARTED.to_owned(),
+        kind: "Started".to_owned(),
         ..ReportedTaskEvent::default()
     };
     let task = ReportedTask {

@@ -103,13 +103,10 @@ impl Printer for TerminalPrinter {
         // The lines that a log gets only if a step does not pass; `None` if all lines are printed.
         let held_back = Mutex::new((!self.steps.verbose).then(Vec::new));
         let running_steps = (!self.steps.verbose).then(Mutex::<RunningSteps>::default);
-        // Only suspected causes are kept if a table with all results follows.
+        // Only what a long step waits for is kept if a table with all results follows.
         let is_brief = self.mode.is_app() && !self.steps.verbose;
         Some(Arc::new(move |event| {
-            if matches!(
-                event.kind,
-                TimelineEventKind::Suspected | TimelineEventKind::Progress
-            ) {
+            if event.kind == TimelineEventKind::Progress {
                 return output::progress(&event.detail);
             }
             let shown = match &running_steps {

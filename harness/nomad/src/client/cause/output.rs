@@ -2,19 +2,20 @@
 
 use regex::regex;
 
-use crate::report::allocations::ReportedTask;
-
 /// How many of the last lines of each output are kept.
 const KEPT: usize = 10;
 
-/// Returns that line of a task, whole.
-pub(super) fn message(task: &ReportedTask) -> Option<&str> {
-    let lines = task.output.as_ref()?;
-    Some(lines[cause(lines)?].trim())
+/// Returns that line.
+pub fn last_line(lines: &[String]) -> Option<&str> {
+    Some(lines[position(lines)?].trim())
 }
 
-/// Returns the position of that line.
-pub(super) fn cause(lines: &[String]) -> Option<usize> {
+/// Returns the lines before that one.
+pub fn before_last_line(lines: &[String]) -> &[String] {
+    &lines[..position(lines).unwrap_or(0)]
+}
+
+fn position(lines: &[String]) -> Option<usize> {
     // The first line of a panic of Go or Rust.
     let panic = regex!("^(panic|fatal error): |^thread .* panicked at ");
     // What follows a message: a stack trace, or advice.
@@ -35,8 +36,8 @@ pub(super) fn cause(lines: &[String]) -> Option<usize> {
 }
 
 /// Returns the lines to keep. They end with the cause, if a long trace follows it.
-pub(super) fn last_words(mut lines: Vec<String>) -> Vec<String> {
-    if let Some(at) = cause(&lines).filter(|at| at + KEPT <= lines.len()) {
+pub(in crate::client) fn last_words(mut lines: Vec<String>) -> Vec<String> {
+    if let Some(at) = position(&lines).filter(|at| at + KEPT <= lines.len()) {
         lines.truncate(at + 1);
     }
     lines.split_off(lines.len().saturating_sub(KEPT))
@@ -59,7 +60,7 @@ mod tests {
             "error: will try again\nTHIS",
         ] {
             let lines = last_words(output.lines().map(str::to_owned).collect());
-            assert!(lines[cause(&lines).unwrap()].contains("THIS"), "{output}");
+            assert!(last_line(&lines).unwrap().contains("THIS"), "{output}");
         }
     }
 }

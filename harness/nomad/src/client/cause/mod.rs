@@ -1,11 +1,21 @@
 //! Finds out why an allocation does not work, or a group has none: from the events of tasks, the health checks, and the
 //! evaluations.
 
+mod output;
+mod task;
+
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::fmt;
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
+use futures::future::join_all;
+
+pub(super) use self::output::last_words;
+pub use self::output::{before_last_line, last_line};
+pub use self::task::{
+    EventOfTask, STARTED, TaskCause, TaskCauseKind, TaskEnding, ending, of_task, since_last_start,
+};
 use super::api::{Api, ApiError};
 use super::calls::segment;
 use super::query::Query;
@@ -13,22 +23,8 @@ use super::types::{
     AllocStub, ClientStatus, EvalStatus, Evaluation, TaskEvent, TaskState, TaskStatus,
 };
 
-/// Types of events that name a cause. The other events are only consequences.
-const CAUSES: &[&str] = &[
-    "Driver Failure",
-    "Failed Artifact Download",
-    "Failed Validation",
-    "Setup Failure",
-    "Task hook failed",
-    "Template",
-    "Terminated",
-];
-/// Only a cause if there is no other one: the other tasks of the group end because of it, too.
-const ENDED: &str = "Terminated";
-/// How the message of a program begins that ended as it should, e.g. one that runs after the others have stopped.
-const SUCCESS: &str = "Exit Code: 0";
-/// Only a cause if there is no other one: then health checks do not pass.
-const UNHEALTHY: &str = "Alloc Unhealthy";
+/// The client of a failed task may be lost, and its last line is not worth a long wait.
+const OUTPUT_WITHIN: Duration = Duration::from_secs(2);
 /// How many reasons are given of each source: allocations, checks and evaluations.
 const REASONS_MAX: usize = 3;
 
@@ -40,6 +36,10 @@ pub enum AllocationFailureReason {
         status: ClientStatus,
         task: String,
         message: String,
+        /// The ID of the allocation, if the task has crashed.
+        crashed_in: Option<String>,
+        /// Only [`Api::reasons`] reads it.
+        last_line: Option<String>,
     },
     /// The client of a pending allocation has sent no event.
     Unreported {
@@ -80,7 +80,15 @@ impl fmt::Display for AllocationFailureReason {
                 status,
                 task,
                 message,
-            } => write!(f, "task `{task}` of `{allocation}` ({status}): {message}"),
+                last_line,
+                ..
+            } => {
+                write!(f, "task `{task}` of `{allocation}` ({status}): {message}")?;
+                match last_line {
+                    Some(line) => write!(f, ": `{line}`"),
+                    None => Ok(()),
+                }
+            }
             Self::Unreported { allocation, client } => {
                 write!(f, "`{client}` has reported nothing about `{allocation}`")
             }
@@ -142,9 +150,23 @@ impl Api {
         allocations.retain(|alloc| is_own(&alloc.job_id, alloc.create_index));
 
         let mut reasons = explain(&Vec::from_iter(&allocations), &Vec::from_iter(&evaluations));
+        join_all(reasons.iter_mut().map(|reason| self.add_last_line(reason))).await;
         let checks = self.failing_checks_of(&allocations, REASONS_MAX).await;
         reasons.extend(checks.into_iter().map(AllocationFailureReason::Check));
         Ok(reasons)
+    }
+
+    async fn add_last_line(&self, reason: &mut AllocationFailureReason) {
+        if let AllocationFailureReason::Event {
+            task,
+            crashed_in: Some(alloc),
+            last_line: line,
+            ..
+        } = reason
+        {
+            let api = self.timeout(OUTPUT_WITHIN);
+            *line = last_line(&api.last_task_output(alloc, task).await).map(str::to_owned);
+        }
     }
 }
 
@@ -172,10 +194,10 @@ pub fn explain(
     reasons
 }
 
-/// Of the allocations with the same message, only the newest is named.
+/// Allocations that are only late come last. Of those with the same message, only the newest is named.
 fn of_allocations(allocations: &[&AllocStub]) -> Vec<AllocationFailureReason> {
     let mut newest_first = allocations.to_vec();
-    newest_first.sort_by_key(|alloc| Reverse(alloc.create_index));
+    newest_first.sort_by_key(|alloc| (telling_event(alloc).is_none(), Reverse(alloc.create_index)));
 
     let (mut reasons, mut messages) = (Vec::new(), Vec::new());
     for alloc in newest_first {
@@ -196,6 +218,8 @@ fn of_allocations(allocations: &[&AllocStub]) -> Vec<AllocationFailureReason> {
                 status: alloc.client_status.clone(),
                 task: task.to_owned(),
                 message: event.display_message.trim().to_owned(),
+                crashed_in: (event.event_type == "Terminated").then(|| alloc.id.clone()),
+                last_line: None,
             },
             None => AllocationFailureReason::Unreported {
                 allocation: alloc.name.clone(),
@@ -292,22 +316,9 @@ pub fn of(alloc: &AllocStub) -> Option<String> {
     Some(event.display_message.trim().to_owned())
 }
 
-/// Returns what the events of one task say about why it does not run; `None` if there is none since its last start.
-pub fn of_task(events: &[TaskEvent]) -> Option<String> {
-    let last_start = events
-        .iter()
-        .rposition(|event| event.event_type == "Started");
-    let task = TaskState {
-        events: events[last_start.map_or(0, |index| index + 1)..].to_vec(),
-        ..TaskState::default()
-    };
-    let alloc = AllocStub {
-        task_states: [(String::new(), task)].into(),
-        ..AllocStub::default()
-    };
-
-    let (_, event) =
-        newest_cause(&alloc, |_| true).or_else(|| newest_event(&alloc, |_, _| true))?;
+/// Like [`of`], for an allocation that the caller knows to have failed. Nomad may have restarted its task since.
+pub fn of_failed(alloc: &AllocStub) -> Option<String> {
+    let (_, event) = event_of_failure(alloc)?;
     Some(event.display_message.trim().to_owned())
 }
 
@@ -315,40 +326,41 @@ pub fn of_task(events: &[TaskEvent]) -> Option<String> {
 fn telling_event(alloc: &AllocStub) -> Option<(&str, &TaskEvent)> {
     let health = alloc.deployment_status.as_ref().and_then(|s| s.healthy);
     if alloc.client_status == ClientStatus::Failed || health == Some(false) {
-        return newest_cause(alloc, |_| true)
-            .or_else(|| newest_event(alloc, |_, event| event.event_type == UNHEALTHY));
+        return event_of_failure(alloc);
     }
-
-    let is_live = alloc.client_status.is_active();
-    if !is_live {
+    if !alloc.client_status.is_active() {
         return None;
     }
-    newest_cause(alloc, |task| {
-        task.state != TaskStatus::Running && task.state != TaskStatus::Dead
+    first_cause(alloc, |task| {
+        !matches!(task.state, TaskStatus::Running | TaskStatus::Dead)
     })
 }
 
-fn newest_cause(
+fn event_of_failure(alloc: &AllocStub) -> Option<(&str, &TaskEvent)> {
+    let is_earlier_crash = |task: &TaskState, event: &TaskEvent| {
+        let attempts = task.events.split(|event| event.event_type == STARTED);
+        attempts.filter_map(task::crash).any(|end| end == event)
+    };
+    first_cause(alloc, |_| true)
+        .or_else(|| newest_event(alloc, is_earlier_crash))
+        .or_else(|| newest_event(alloc, |_, event| event.event_type == "Alloc Unhealthy"))
+        .or_else(|| newest_event(alloc, |_, _| true))
+}
+
+/// The tasks that fail later may do so because of the first one.
+fn first_cause(
     alloc: &AllocStub,
     is_suspect: fn(&TaskState) -> bool,
 ) -> Option<(&str, &TaskEvent)> {
-    let is_cause = |task: &TaskState, event: &TaskEvent| is_suspect(task) && names_cause(event);
-    newest_event(alloc, |task, event| {
-        is_cause(task, event) && !matches!(event.event_type.as_str(), ENDED | "Template")
-    })
-    .or_else(|| newest_event(alloc, is_cause))
+    let tasks = alloc.task_states.iter();
+    let (name, cause) = tasks
+        .filter(|(_, task)| is_suspect(task))
+        .filter_map(|(name, task)| Some((name, of_task(&task.events)?)))
+        .min_by_key(|(_, cause)| (cause.kind, cause.event.time))?;
+    Some((name, cause.event))
 }
 
-/// A template that fails is reported as the reason for killing its task.
-fn names_cause(event: &TaskEvent) -> bool {
-    let fails_task = event
-        .details
-        .get("fails_task")
-        .is_some_and(|flag| flag == "true");
-    CAUSES.contains(&event.event_type.as_str()) || event.event_type == "Killing" && fails_task
-}
-
-/// Returns the newest wanted event, with its task. A success is returned only if there is no other.
+/// Returns the newest wanted event, with its task.
 fn newest_event(
     alloc: &AllocStub,
     is_wanted: impl Fn(&TaskState, &TaskEvent) -> bool,
@@ -361,9 +373,7 @@ fn newest_event(
             }
         }
     }
-    wanted
-        .into_iter()
-        .max_by_key(|(_, event)| (!event.display_message.starts_with(SUCCESS), event.time))
+    wanted.into_iter().max_by_key(|(_, event)| event.time)
 }
 
 /// Returns a line for each cause, with the allocations that have it.
@@ -408,7 +418,11 @@ mod tests {
         let events: Vec<_> = events
             .iter()
             .enumerate()
-            .map(|(at, (kind, text))| json!({ "Type": kind, "Time": at, "DisplayMessage": text }))
+            .map(|(at, (kind, text))| {
+                let details =
+                    json!({ "exit_code": text.strip_prefix("Exit Code: ").unwrap_or("") });
+                json!({ "Type": kind, "Time": at, "DisplayMessage": text, "Details": details })
+            })
             .collect();
         let alloc = json!({
             "Name": "web.g[0]",
@@ -424,7 +438,7 @@ mod tests {
     }
 
     #[test]
-    fn the_newest_cause_is_returned_and_not_its_consequences() {
+    fn the_cause_is_returned_and_not_its_consequences() {
         let failed = [
             ("Driver Failure", "no such program"),
             ("Not Restarting", "Error was unrecoverable"),
@@ -440,7 +454,13 @@ mod tests {
         ];
         let unhealthy = [
             ("Started", "started"),
-            (UNHEALTHY, "Task not running by deadline"),
+            ("Alloc Unhealthy", "Task not running by deadline"),
+        ];
+        let restarted = [&cleaned_up[..1], &unhealthy].concat();
+        let stopped = [&unhealthy, &others[1..]].concat();
+        let pulling = [
+            ("Template", "Missing: a key"),
+            ("Driver", "Downloading image"),
         ];
         for (alloc, expected) in [
             (alloc("failed", None, &failed), Some("no such program")),
@@ -454,6 +474,19 @@ mod tests {
                 alloc("running", Some(false), &unhealthy),
                 Some("Task not running by deadline"),
             ),
+            (
+                alloc("running", Some(false), &restarted),
+                Some("Exit Code: 127"),
+            ),
+            (
+                alloc("complete", Some(false), &stopped),
+                Some("Task not running by deadline"),
+            ),
+            (
+                alloc("pending", None, &pulling[..1]),
+                Some("Missing: a key"),
+            ),
+            (alloc("pending", None, &pulling), None),
             (alloc("running", Some(true), &failed), None),
             (
                 alloc("complete", None, &[("Terminated", "Exit Code: 0")]),
@@ -491,6 +524,15 @@ mod tests {
             assert_eq!(texts(&[&pending, &pending], &[]), [expected]);
         }
         assert!(texts(&[&alloc("running", None, &missing)], &[]).is_empty());
+    }
+
+    #[test]
+    fn a_failed_task_comes_before_a_newer_allocation_that_is_only_late() {
+        let invalid = alloc("pending", None, &[("Failed Validation", "no such key")]);
+        let mut late = alloc("pending", None, &[("Received", "received")]);
+        late.create_index = 9;
+        let texts = texts(&[&late, &invalid], &[]);
+        assert!(texts[0].ends_with("no such key"), "{texts:?}");
     }
 
     #[test]
