@@ -93,7 +93,9 @@ async fn each_changed_job_gets_the_runs_that_its_change_needs() {
     let stand_in = task("side", "/no/such/program", "a", last);
     let beside = ("task \"t\" {", stand_in.as_str());
     let reads = |key: &str| {
-        let data = format!("{{{{ with nomadVar `nomad/jobs/key` }}}}{{{{ .{key} }}}}{{{{ end }}}}");
+        let data = format!(
+            "key: {{{{ with nomadVar `nomad/jobs/key` }}}}{{{{ .{key} }}}}{{{{ end }}}}\\n"
+        );
         template(&data).replace("change_mode = \"noop\"", "splay = \"0s\"")
     };
     let (old_key, new_key) = (reads("password"), reads("pasword"));

@@ -54,7 +54,13 @@ async fn on_nomad(sandbox: &Sandbox) -> (i32, String) {
 }
 
 pub(super) fn commit(sandbox: &Sandbox) {
-    let script = "git init -q && git add jobs $(ls rehearse.hcl 2>/dev/null) && git -c user.name=a -c user.email=a@b commit -qm jobs";
+    shell(
+        sandbox,
+        "git init -q && git add jobs && git -c user.name=a -c user.email=a@b commit -qm jobs",
+    );
+}
+
+fn shell(sandbox: &Sandbox, script: &str) {
     let mut shell = std::process::Command::new("sh");
     shell
         .args(["-c", script])
@@ -236,10 +242,14 @@ async fn only_a_new_entry_accepts_that_a_job_no_longer_starts() {
     )
     .await;
     assert_eq!(code, 30, "{text}");
-    assert_line(&text, &["as far as `healthy`, so no entry accepts"]);
+    assert_line(
+        &text,
+        &["as far as `healthy`, so `web:not-started` counts only if"],
+    );
 
     let settings = "accept = [\"web:not-started\"]";
     std::fs::write(sandbox.folder.path().join("rehearse.hcl"), settings).unwrap();
+    shell(&sandbox, "git add rehearse.hcl");
     let (code, text) = job_test(&sandbox, &since).await;
     assert_eq!(code, 0, "{text}");
 }
@@ -317,7 +327,7 @@ async fn only_a_substitute_that_the_old_version_lacked_excuses_a_change() {
     version("same", "{{ .user }}", NEEDS_FILE);
     let (code, text) = job_test(&sandbox, &[&SIMULATED[..], &["--since=HEAD"]].concat()).await;
     assert_eq!(code, 30, "{text}");
-    assert!(text.starts_with("failed: `same`\n"), "{text}");
+    assert!(text.starts_with("failed: `same` ("), "{text}");
     assert_line(&text, &["more ", "not tested"]);
     assert_line(&text, &["possible cause: ", "--nomad-var nomad/jobs/more:"]);
 }

@@ -102,13 +102,22 @@ fn mark_regression(
     own.retain(|found| found.fails() && found.finding.is_about(&job.id));
     let entry = Acceptance::of(&own.first()?.finding)?;
 
+    let condition = if old.first_stop().is_some() {
+        Some("no entry accepts that it stops earlier".to_owned())
+    } else if criteria.accepted_before_change(&entry) {
+        Some(format!(
+            "`{entry}` counts only if this change adds it to a `rehearse.hcl` that Git tracks"
+        ))
+    } else {
+        None
+    };
     let mut text = format!("it got as far as `{stage}`");
-    if old.first_stop().is_some() || criteria.accepted_before_change(&entry) {
+    if let Some(condition) = condition {
         for found in own {
             found.is_regression = true;
             Acceptance::detach_from(&mut found.finding);
         }
-        text += ", so no entry accepts that it stops earlier";
+        text += &format!(", so {condition}");
     }
     Some(
         RunFindingKind::Worse

@@ -84,6 +84,8 @@ impl History {
         {
             reader.read_own_jobs().await;
             reader.past = Arc::new(reader.forget_past());
+        } else if head_start.is_zero() {
+            reader.past = Arc::new(reader.ended_before_run().await);
         }
         let mut tasks = JoinSet::new();
         if context.inputs.scenario_jobs.is_some() {
@@ -175,6 +177,19 @@ impl Reader {
             true
         });
         past
+    }
+
+    /// Nomad still lists the allocations of a job that an earlier run has purged, until the job is registered again.
+    async fn ended_before_run(&self) -> Past {
+        let lists = self
+            .own_jobs()
+            .map(|job| self.agents.job_allocations(&job.id));
+        let listed = join_all(lists).await.into_iter().flatten().flatten();
+        let ended = listed.filter(|alloc| !alloc.client_status.is_active());
+        Past {
+            ended: ended.map(|alloc| alloc.id).collect(),
+            ..Past::default()
+        }
     }
 
     async fn read_own_jobs(&self) {
