@@ -1,6 +1,7 @@
 //! One allocation together with its job's file, and the facts about it that a failure shows.
 
 use rehearse_nomad::client::cause;
+use rehearse_nomad::escape;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject};
 use serde_json::Value;
 
@@ -123,7 +124,7 @@ impl<'s> Instance<'s> {
             };
             let event = task.seen.missing_data().or(task.seen.recent_event());
             if let Some(event) = event.filter(|_| !task.seen.is_running()) {
-                state += &format!(" ({})", event.message);
+                state += &format!(" ({})", escape::words(&event.message));
             }
             let open = match self
                 .inspection()
