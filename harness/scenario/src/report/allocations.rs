@@ -7,6 +7,8 @@ use rehearse_nomad::client::types::ClientStatus;
 use rehearse_nomad::secrets::RunSecrets;
 use serde::{Deserialize, Serialize};
 
+use crate::job::adapt::Assumption;
+
 /// An allocation in a run's report. Times are milliseconds since the start of the run.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct ReportedAllocation {
@@ -106,6 +108,18 @@ impl ReportedTaskEvent {
 
     pub(crate) fn is_restart(&self) -> bool {
         self.kind == "Restart Signaled"
+    }
+
+    /// Returns the first key, variable or secret that a template waits for: the function that reads it, its path, and
+    /// what production must have. Nomad tells that only as a text, such as `Missing: kv.block(app/port@dc1)`.
+    pub(crate) fn missing(&self) -> Option<(&'static str, &str, Assumption)> {
+        let pattern = regex::regex!(r"(kv\.block|nomad\.var\.block|vault\.read)\(([^@)]+)");
+        let (_, [source, path]) = pattern.captures(&self.message)?.extract();
+        Some(match source {
+            "kv.block" => ("key", path, Assumption::Key(path.to_owned())),
+            "vault.read" => ("secret", path, Assumption::Secret(path.to_owned())),
+            _ => ("nomadVar", path, Assumption::Variable(path.to_owned())),
+        })
     }
 
     pub(crate) fn restart_reason(&self) -> Option<RestartReason> {

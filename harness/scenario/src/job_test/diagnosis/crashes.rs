@@ -88,10 +88,9 @@ pub(super) fn incidents(seen: &RunObservations, group: &Group<'_>) -> Vec<Incide
     found
 }
 
-/// Describes the first crash of an instance, once its output is known.
+/// Describes the first crash of an instance.
 pub(super) fn first_crash(instance: &Instance<'_>) -> Option<RunFinding> {
     instance.alloc.tasks.iter().find_map(|(name, task)| {
-        task.output.as_ref()?;
         let life = task.lives().into_iter().find(|life| life.has_crashed)?;
         Some(describe_crash(instance, name, life.start, life.end?))
     })

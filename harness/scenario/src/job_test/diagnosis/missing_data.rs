@@ -1,35 +1,18 @@
 //! Says what a template waits for. Nomad's event names it, also if the template computes the name.
 
-use regex::regex;
 use rehearse_hcl::nearest;
 use rehearse_nomad::finding::RunFinding;
 
-use super::instance::{Instance, InstanceTask};
+use super::instance::Instance;
 use super::problem;
 use crate::job::adapt::{Assumption, has_word, queries};
-
-impl InstanceTask<'_> {
-    /// Returns the first key, variable or secret that its templates wait for: the function that reads it, its path, and
-    /// what production must have. Nomad tells that only as a text, such as `Missing: kv.block(app/port@dc1)`.
-    pub(super) fn missing(&self) -> Option<(&'static str, &str, Assumption)> {
-        let pattern = regex!(r"(kv\.block|nomad\.var\.block|vault\.read)\(([^@)]+)");
-        let (_, [source, path]) = pattern
-            .captures(&self.seen.missing_data()?.message)?
-            .extract();
-        Some(match source {
-            "kv.block" => ("key", path, Assumption::Key(path.to_owned())),
-            "vault.read" => ("secret", path, Assumption::Secret(path.to_owned())),
-            _ => ("nomadVar", path, Assumption::Variable(path.to_owned())),
-        })
-    }
-}
 
 impl Instance<'_> {
     pub(super) fn missing_data(&self) -> Option<RunFinding> {
         let (task, event) = self
             .tasks()
             .find_map(|task| task.seen.missing_data().map(|event| (task, event)))?;
-        let missing = task.missing();
+        let missing = event.missing();
         let (function, named) = match missing {
             Some((function, path, _)) => (Some(function), path),
             None => (None, event.message.as_str()),

@@ -101,8 +101,6 @@ impl InstanceTask<'_> {
     }
 
     fn has_error(&self) -> bool {
-        self.seen.start_error().is_some()
-            || self.seen.missing_data().is_some()
-            || self.seen.has_crashed()
+        self.seen.cause().is_some() || self.seen.has_crashed()
     }
 }

@@ -32,25 +32,21 @@ pub(super) fn explain(seen: &RunObservations, group: &Group<'_>) -> Option<Diagn
     let instance = Instance { seen, group, alloc };
     let replaces_crashed = |other: &ReportedAllocation| {
         let is_same = (&other.name, other.version) == (&alloc.name, alloc.version);
-        is_same && other.id != alloc.id && other.lives().any(|life| life.has_crashed)
+        is_same && other.id != alloc.id && other.has_crashed()
+    };
+    let has_failed = |other: &ReportedAllocation| {
+        let may_have_ended_wait = other.job == alloc.job || !seen.dropped.contains_key(&alloc.job);
+        let is_reported =
+            other.cause_kind().is_some() && other.healthy_ms.or(other.stop_ms).is_none();
+        let is_given_up = other.is_unhealthy || other.status == ClientStatus::Failed;
+        may_have_ended_wait && (is_reported || is_given_up || replaces_crashed(other))
     };
     let (finding, kind) = if let Some(why) = instance.cannot_run() {
         (why, StepFailureKind::CannotRun)
-    } else if alloc.lives().any(|life| life.has_crashed) && !group.runs_main_tasks(alloc) {
+    } else if alloc.has_crashed() && !group.runs_main_tasks(alloc) {
         // `crashes` explains it.
         return None;
-    } else if !alloc.is_unhealthy
-        && seen
-            .allocations
-            .iter()
-            .filter(|other| other.job == alloc.job || !seen.dropped.contains_key(&alloc.job))
-            .any(|other| {
-                other.is_unhealthy
-                    || other.status == ClientStatus::Failed
-                    || other.cause_kind().is_some() && other.healthy_ms.or(other.stop_ms).is_none()
-                    || replaces_crashed(other)
-            })
-    {
+    } else if !alloc.is_unhealthy && seen.allocations.iter().any(has_failed) {
         // The run has ended because of another instance, while this one was still starting.
         return None;
     } else {

@@ -74,7 +74,11 @@ pub(super) fn suspected_substitutes(seen: &RunObservations, job: &ScenarioJob) -
                 let Some(own) = suspects_of_task(group.written(alloc), &task, &substitutes) else {
                     return Vec::new();
                 };
-                if let Some((.., fact)) = task.missing() {
+                if let Some((.., fact)) = task
+                    .seen
+                    .missing_data()
+                    .and_then(ReportedTaskEvent::missing)
+                {
                     missing.push(Substitute::missing_data(&fact));
                 }
                 for substitute in own {
