@@ -12,10 +12,16 @@ inputs:
       For `test`, the file or the folder with your jobs. In a pull request or a merge queue, only what
       changes is tested
     default: jobs
-  fail-on:
+  var:
+    description: For `test`, values of the jobs' variables, one NAME=VALUE per line
+    default: ""
+  old-var:
     description: >-
-      For `test`. The default, `worse`, fails if a job gets less far than before, and suits a required check.
-      `untested` also fails if a changed line did not run
+      For `test` in a pull request or a merge queue, values for the old versions only, such as the image that runs
+      today. One NAME=VALUE per line
+    default: ""
+  fail-on:
+    description: Any value is an error. List what your team accepts in `accept` of `rehearse.hcl`
     default: ""
   allow-commands:
     description: For `test`. With `true`, the command of `render` in `rehearse.hcl` may run
@@ -123,14 +129,29 @@ runs:
         CELL: ${{ fromJSON(inputs.cell).name }}
         FAIL_ON: ${{ inputs['fail-on'] }}
         JOBS: ${{ inputs.jobs }}
+        OLD_VARS: ${{ inputs['old-var'] }}
         QUEUE_BASE: ${{ github.event.merge_group.base_sha }}
+        VARS: ${{ inputs.var }}
         WHEN: ${{ inputs.when }}
       run: |
+        if [ -n "$FAIL_ON" ]; then
+          echo "::error::Remove the input fail-on. A change that fails or does not run now fails this step, unless accept in rehearse.hcl lists it."
+          exit 2
+        fi
+        values=()
+        add_values() {
+          while IFS= read -r line; do
+            line=${line%$'\r'}
+            [ -z "$line" ] || values+=("$1=$line")
+          done <<<"$2"
+        }
         case $COMMAND in
           install | save) ;;
           test)
             since=${QUEUE_BASE:-${GITHUB_BASE_REF:+origin/$GITHUB_BASE_REF}}
-            rehearse job test ${since:+"--since=$since"} ${FAIL_ON:+"--fail-on=$FAIL_ON"} \
+            add_values --var "$VARS"
+            [ -z "$since" ] || add_values --old-var "$OLD_VARS"
+            rehearse job test ${since:+"--since=$since"} ${values[@]+"${values[@]}"} \
               ${ALLOW_COMMANDS:+--allow-commands} --report target/rehearsals -- "$JOBS"
             ;;
           list)

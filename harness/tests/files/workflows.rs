@@ -26,7 +26,8 @@ crate::tests! {
     the_workflow_and_the_matrix_have_all_that_the_nightly_script_runs: [],
     an_unknown_version_or_part_is_refused_before_anything_runs: [],
     the_action_saves_its_caches_whatever_the_verdict: [],
-    the_action_passes_fail_on_only_if_it_is_set: [],
+    the_action_refuses_fail_on: [],
+    the_action_passes_each_line_of_values_as_one_argument: [],
 }
 
 fn root() -> PathBuf {
@@ -452,22 +453,44 @@ fn the_action_saves_its_caches_whatever_the_verdict() {
     assert_eq!(restored, saved);
 }
 
-fn the_action_passes_fail_on_only_if_it_is_set() {
+/// Runs the action's main step with these variables. The fake `rehearse` prints one argument per line.
+fn run_action(variables: &str) -> (Option<i32>, String) {
     let step = action_steps()
         .into_iter()
         .find(|step| step["id"] == "rehearse")
         .unwrap();
     assert_eq!(step["env"]["FAIL_ON"], "${{ inputs['fail-on'] }}");
+    assert_eq!(step["env"]["VARS"], "${{ inputs.var }}");
+    assert_eq!(step["env"]["OLD_VARS"], "${{ inputs['old-var'] }}");
     let files = [
-        ("bin/rehearse", "#!/bin/sh\necho \"$@\"\n"),
+        ("bin/rehearse", "#!/bin/sh\nprintf '%s\\n' \"$@\"\n"),
         ("step", step["run"].as_str().unwrap()),
     ];
-    for (value, option) in [("", ""), ("untested", " --fail-on=untested")] {
-        let line = format!("GITHUB_BASE_REF= COMMAND=test JOBS=jobs FAIL_ON={value} bash step");
-        let (_, text) = super::job_sources::shell(&files, &line);
-        assert_eq!(
-            text,
-            format!("job test{option} --report target/rehearsals -- jobs\n")
-        );
+    let line = format!("GITHUB_BASE_REF= COMMAND=test JOBS=jobs {variables} bash -e step");
+    super::job_sources::shell(&files, &line)
+}
+
+fn the_action_refuses_fail_on() {
+    let (code, text) = run_action("FAIL_ON=worse");
+    assert_eq!(code, Some(2), "{text}");
+    assert!(
+        text.contains("accept in rehearse.hcl") && !text.contains("--report"),
+        "{text}"
+    );
+}
+
+fn the_action_passes_each_line_of_values_as_one_argument() {
+    let values = "VARS='a=$(id) *\n\nb=\\n \"c\"\n' OLD_VARS='a=1 2'";
+    let new = "--var=a=$(id) *\n--var=b=\\n \"c\"\n";
+    for (variables, options) in [
+        (String::new(), String::new()),
+        (values.to_owned(), new.to_owned()),
+        (
+            format!("{values} QUEUE_BASE=abc"),
+            format!("--since=abc\n{new}--old-var=a=1 2\n"),
+        ),
+    ] {
+        let expected = format!("job\ntest\n{options}--report\ntarget/rehearsals\n--\njobs\n");
+        assert_eq!(run_action(&variables), (Some(0), expected));
     }
 }
