@@ -4,7 +4,7 @@ use rehearse_cluster::local::{ClusterRequest, LocalCluster};
 use rehearse_first_boot::from_terraform::ConfigurationCoverage;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 
-use crate::deploy::UserJobFiles;
+use crate::deploy::{UserJobFiles, read_for_new_cluster};
 use crate::failure::Failure;
 use crate::from::{ExecutedConfiguration, Terraform, brief};
 use crate::host::CallingProgram;
@@ -37,6 +37,7 @@ pub async fn start(
         source = Some(ExecutedConfiguration::read(terraform, &mut request, host).await?);
     }
     if let Some(jobs) = jobs {
+        read_for_new_cluster(&jobs.all(), &request, host).await?;
         jobs.adapt_cluster(&mut request);
         request.why_newer = request.why_newer.or_else(|| jobs.why_newer_nomad([]));
     }

@@ -20,7 +20,9 @@ use super::deployment::{INTERVAL, JobVersion, failed, servers};
 use super::job::{Job, read_all};
 use super::test_host::{for_test, noting_load, print};
 use crate::deploy::launch::JobCluster;
-use crate::deploy::{JobsToStart, UserJobFiles, allocations, has_canaries, note_on_unused};
+use crate::deploy::{
+    JobsToStart, UserJobFiles, allocations, has_canaries, note_on_unused, read_for_cluster,
+};
 use crate::{ClusterExt as _, Deployment, Failure, TaskOutput, secrets};
 
 /// With a box, this large future is compiled here, and not in each of the user's test programs.
@@ -46,7 +48,16 @@ async fn run(
         within: job.timeout,
     };
     jobs.files.given.production.deployed = cluster.changes().jobs.clone();
-    Box::pin(jobs.files.check_for(&cluster.setup().request, &[])).await?;
+    let setup = cluster.setup();
+    let (all, engine) = (jobs.files.all(), &setup.request.engine);
+    Box::pin(read_for_cluster(
+        &all,
+        cluster.inner(),
+        engine,
+        &setup.environment,
+    ))
+    .await?;
+    jobs.files.check_for(&setup.request, &[])?;
     let [file] = &jobs.files.jobs[..] else {
         return Err(Failure::input(format!(
             "`{}` has several jobs, and `deploy` takes one",

@@ -13,6 +13,7 @@ use rehearse_scenario::scenario::JOB_TEMPLATE;
 
 use super::job::{Job, read_all, read_entries};
 use super::test_host::{TestHost, for_test, print};
+use crate::deploy::{read_for_cluster, read_for_new_cluster};
 use crate::job_test::JobsUnderTest;
 use crate::runs::{
     self, ClusterSource, NewClusters, Reporter, RunOptions, RunsSummary, ScenarioRun,
@@ -197,7 +198,12 @@ impl Rehearsal {
         let test = TestHost::new(self.builder.clone().unwrap_or_default().into_setup()?);
         let request = &test.setup.request;
         if let Some(jobs_under_test) = &mut inputs.watched {
-            jobs_under_test.check_for(request).await?;
+            // Only its configuration says which Nomad such a cluster gets.
+            if self.terraform.is_none() || request.engine.names_nomad() {
+                read_for_new_cluster(&jobs_under_test.all_versions(), request, &test.host())
+                    .await?;
+            }
+            jobs_under_test.check_for(request)?;
         }
         let mut new = Box::new(NewClusters::like(request.clone()));
         if let Some(terraform) = &self.terraform {
@@ -229,7 +235,10 @@ impl Rehearsal {
         }
         let (mut inputs, test) = (self.read(false)?, TestHost::new(cluster.setup().clone()));
         if let Some(jobs_under_test) = &mut inputs.watched {
-            jobs_under_test.check_for(&test.setup.request).await?;
+            let (jobs, request) = (jobs_under_test.all_versions(), &test.setup.request);
+            let environment = &test.setup.environment;
+            read_for_cluster(&jobs, cluster.inner(), &request.engine, environment).await?;
+            jobs_under_test.check_for(request)?;
             cluster
                 .add_secrets(&jobs_under_test.files.secrets())
                 .map_err(Failure::environment)?;
@@ -270,9 +279,6 @@ impl Rehearsal {
         if let Some(jobs_under_test) = &mut jobs_under_test {
             jobs_under_test.changes_templates =
                 is_cluster_new && runs.iter().any(|run| run.argument == JOB_TEMPLATE);
-            if mode.is_app() {
-                runs = crate::job_test::plan_app(runs, jobs_under_test, false);
-            }
         }
         Ok(RehearsalInputs {
             runs,
@@ -327,7 +333,10 @@ impl Rehearsal {
         clusters: &ClusterSource,
         test: &TestHost,
     ) -> Result<Outcome, Failure> {
-        let runs = inputs.runs;
+        let runs = match inputs.watched.as_ref().filter(|jobs| jobs.mode.is_app()) {
+            Some(jobs) => crate::job_test::plan_app(inputs.runs, jobs, false),
+            None => inputs.runs,
+        };
         let folder = folder_for_test(match &runs[..] {
             [run] => &run.scenario.name,
             _ => &self.selection.patterns[0],

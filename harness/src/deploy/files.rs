@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use futures::stream::{self, StreamExt as _};
 use rehearse_cluster::local::ClusterRequest;
+use rehearse_jobspec::jobspec::releases::NEWEST;
 use rehearse_nomad::client::DEFAULT_NAMESPACE;
 use rehearse_nomad::listing::is_ignored;
 use rehearse_nomad::secrets::RunSecrets;
@@ -14,7 +15,7 @@ use rehearse_plan::job_check::JobSourceText;
 use rehearse_scenario::job::adapt::{self, ClusterFeatures, ClusterShape};
 
 use super::launch::{self, JobCluster, JobInputs};
-use super::{FittedUserJob, UserJob, VariableRecipients};
+use super::{FittedUserJob, JobValidation, UserJob, VariableRecipients, read_with};
 use crate::failure::Failure;
 
 /// Maximum number of jobs that are read or followed at the same time: each needs a connection to a server.
@@ -116,18 +117,23 @@ impl UserJobFiles {
         request.companions.used_by_jobs.extend(used);
     }
 
+    /// Returns the jobs, for [`super::read_for_new_cluster`] and the like.
+    pub fn all(&self) -> Vec<&UserJob> {
+        self.jobs.iter().collect()
+    }
+
     /// Takes note of what the description of a new cluster says about production. Refuses the files that its Nomad
-    /// would refuse, if its version is known already. `others` are checked, too.
-    pub async fn check_for(
+    /// refuses, if that has read them already. `others` are checked, too.
+    pub fn check_for(
         &mut self,
         request: &ClusterRequest,
         others: &[UserJob],
     ) -> Result<(), Failure> {
-        self.check_each(request, others).await.into_iter().collect()
+        self.check_each(request, others).into_iter().collect()
     }
 
     /// Like [`Self::check_for`], with a result for each file.
-    pub(crate) async fn check_each(
+    pub(crate) fn check_each(
         &mut self,
         request: &ClusterRequest,
         others: &[UserJob],
@@ -158,11 +164,15 @@ impl UserJobFiles {
         if self.jobs.is_empty() {
             return Vec::new();
         }
-        let version = request.engine.named_version().await;
-        let is_simulated = request.engine.kind == rehearse_cluster::engine::EngineKind::Simulator;
-        let results = self.jobs.iter().chain(others).map(|job| match &version {
-            Some(version) => job.check(version, is_simulated).map(drop),
-            None => job.check_rendered(),
+        let engine = &request.engine;
+        let version = engine.version.clone().unwrap_or(NEWEST);
+        let is_simulated_version = engine.is_simulated() && engine.version.is_some();
+        let results = self.jobs.iter().chain(others).map(|job| {
+            if job.file.by_nomad().is_some() || is_simulated_version {
+                job.check(&version).map(drop)
+            } else {
+                job.check_rendered()
+            }
         });
         results.collect()
     }
@@ -175,8 +185,11 @@ impl UserJobFiles {
         next_versions: &[UserJob],
     ) -> Result<Vec<Result<FittedUserJob, Failure>>, Failure> {
         let mut offer = self.given.offer(site)?;
-        Box::pin(launch::provide_files(site, self)).await?;
         let files: Vec<&UserJob> = self.jobs.iter().chain(next_versions).collect();
+        if let Some(nomad) = site.target.nomad_command() {
+            Box::pin(read_with(&nomad, &files, JobValidation::Servers)).await?;
+        }
+        Box::pin(launch::provide_files(site, self)).await?;
         for job in files.iter().filter_map(|job| job.file.to_json()) {
             offer.share_volumes_of(&job);
         }

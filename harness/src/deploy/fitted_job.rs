@@ -6,7 +6,7 @@ use rehearse_nomad::companion::Product;
 use rehearse_nomad::escape;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_scenario::job::adapt::{
-    self, Assumption, ChangeKind, ClusterFeatures, FittedJob, JobChange, ParsedJob,
+    self, Assumption, ChangeKind, ClusterFeatures, FittedJob, JobChange,
 };
 use rehearse_scenario::job::{JobSettingLocations, ScenarioJob, ScenarioJobs};
 use rehearse_scenario::runner::{self, RunRequest};
@@ -34,11 +34,7 @@ pub fn flaws(jobs: &[UserJob]) -> Vec<Vec<RunFinding>> {
     let lines = Vec::from_iter(jobs.iter().map(UserJob::lines));
     let mut fitted = Vec::new();
     for UserJob { file, .. } in jobs {
-        let parsed = file
-            .job
-            .clone()
-            .map(ParsedJob::of)
-            .or_else(|| file.for_simulator().ok());
+        let parsed = file.parsed();
         fitted.push(parsed.map(|job| job.fitted(&features)).unwrap_or_default());
     }
     adapt::check_services(

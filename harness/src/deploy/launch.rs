@@ -5,7 +5,7 @@ use std::error::Error;
 use std::time::Duration;
 
 use rehearse_cluster::local::{ClientData, LocalCluster, clients_of_volumes};
-use rehearse_jobspec::jobspec::{self, Values};
+use rehearse_jobspec::jobspec::Values;
 use rehearse_nomad::client::types::{Job, JobRegistered};
 use rehearse_nomad::client::{Api, ApiError, Query};
 use rehearse_nomad::companion::Product;
@@ -19,7 +19,7 @@ use rehearse_scenario::accept::Criteria;
 use rehearse_scenario::job::JobName;
 use rehearse_scenario::job::adapt::{
     self, Assumption, ClusterFeatures, FittedJob, JobSettingPath, NomadVariables, ParsedJob,
-    ParsedJobFile, ProductionFacts,
+    ProductionFacts,
 };
 use serde_json::Value;
 
@@ -43,7 +43,7 @@ pub struct JobCluster<'c> {
 }
 
 impl<'c> JobCluster<'c> {
-    /// Asks a cluster what it offers to jobs. `timeout` is the limit for each request: large jobs take long to parse.
+    /// Asks a cluster what it offers to jobs. `timeout` is the limit for each request: large jobs take long.
     pub async fn look(
         cluster: &'c LocalCluster,
         timeout: Duration,
@@ -210,23 +210,10 @@ pub(super) async fn fitted(
 ) -> Result<FittedUserJob, Failure> {
     let (UserJob { source, file, .. }, is_simulated) = (user_job, site.target.engine().simulated);
     let lines = user_job.lines();
-    let remarks = user_job.check(&site.target.record().version, is_simulated)?;
+    let remarks = user_job.check(&site.target.record().version)?;
     let (name, written) = (&source.name, &source.text);
-    let wrong = |errors: Vec<jobspec::JobspecError>| super::wrong(name, Some(written), &errors);
-    let ParsedJobFile {
-        text, values, job, ..
-    } = file;
-    let mut draft = if let Some(job) = job {
-        ParsedJob::of(job.clone())
-    } else if is_simulated {
-        file.for_simulator().map_err(wrong)?
-    } else {
-        let whole = &jobspec::complete(text, values).map_err(wrong)?;
-        let parse = |api: Api| async move { api.parse_job(whole).await };
-        let job = site.servers.ask_leader(parse).await;
-        let job = job.map_err(|error| unregistered(name, site.target.name(), error))?;
-        file.as_parsed_by_nomad(job)
-    };
+    let parsed = file.parsed();
+    let mut draft = parsed.map_err(|errors| super::wrong(name, Some(written), &errors))?;
     if !is_simulated {
         validate(site, name, &draft).await?;
     }
@@ -445,7 +432,7 @@ mod tests {
         use rehearse_nomad::client::Call;
         let call = || Call {
             method: "POST",
-            path: "/v1/jobs/parse".to_owned(),
+            path: "/v1/validate/job".to_owned(),
             addr: "https://x:4646".to_owned(),
         };
         let status = |status, body: &str| ApiError::Status {

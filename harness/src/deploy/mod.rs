@@ -1,5 +1,6 @@
 //! Puts the user's own job files on a local cluster, and follows them: for `up --job`, `run --job` and `job run`.
 //!
+//! `read_by_nomad.rs` lets a real Nomad read each file, and `nomad_verdict.rs` puts its verdict in place of ours.
 //! `progress.rs` reads the events, `allocations.rs` asks `health::judge`, and `follow.rs` waits for both. `named.rs`
 //! lists a cluster's jobs for `JobName::find`, which reads `ID@NAMESPACE`.
 
@@ -11,9 +12,12 @@ mod follow;
 pub(crate) mod image_arch;
 pub mod launch;
 mod named;
+mod nomad_call;
+mod nomad_verdict;
 mod own_program;
 mod progress;
 mod pull;
+mod read_by_nomad;
 mod start;
 mod start_outcome;
 mod user_job;
@@ -28,6 +32,7 @@ pub use self::fitted_job::{FittedUserJob, flaws};
 pub use self::follow::{FollowedJobResult, follow};
 pub use self::named::{all_jobs, find_job};
 pub use self::progress::has_canaries;
+pub use self::read_by_nomad::{JobValidation, read_for_cluster, read_for_new_cluster, read_with};
 pub use self::start::JobsToStart;
 pub use self::start_outcome::{JobStartOutcome, note_on_unused, verdict_with};
 pub use self::user_job::{UserJob, VariableRecipients, read_values};

@@ -2,16 +2,20 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use rehearse_cluster::engine::{DEFAULT_VERSION, release};
-use rehearse_jobspec::jobspec::{Values, ValuesFile};
-use rehearse_nomad::advisories;
+use rehearse_jobspec::jobspec::{Problem, Values, ValuesFile};
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
+use rehearse_nomad::{advisories, escape};
 use rehearse_plan::job_check::{
-    self, CheckOptions, JobFindingSeverity, JobFindingSubject, JobSourceText, unrendered,
+    self, CheckOptions, JobFinding, JobFindingSeverity, JobFindingSubject, JobSourceText,
+    unrendered,
 };
 use rehearse_scenario::job::JobSettingLocations;
-use rehearse_scenario::job::adapt::{JobProfile, JobSettings, JobSourceMap, ParsedJobFile};
+use rehearse_scenario::job::adapt::{
+    JobProfile, JobSettings, JobSourceMap, NomadReading, ParsedJobFile,
+};
 use semver::Version;
 
 use super::launch::JobInputs;
@@ -21,6 +25,7 @@ use crate::newer_nomad;
 use crate::secrets::hide_value_of;
 
 /// A job that was read and parsed.
+#[derive(Clone)]
 pub struct UserJob {
     pub source: JobSourceText,
     pub(crate) file: ParsedJobFile,
@@ -30,6 +35,8 @@ pub struct UserJob {
     pub(crate) tracked_artifacts: BTreeMap<String, PathBuf>,
     /// The ID of the job that its file had before the change of `--since`.
     pub(crate) former_id: Option<String>,
+    /// If it reads its files in a copy of the user's tree: the path of the copy, and that of the tree.
+    pub(crate) copied_tree: Option<(String, String)>,
 }
 
 /// Whether the given values of variables are meant for one job or for several.
@@ -67,10 +74,12 @@ impl UserJob {
     }
 
     pub fn of(source: JobSourceText, values: &Values, values_for: VariableRecipients) -> Self {
-        let file = ParsedJobFile::read(&source.text, |declared| match &source.values {
-            Some(values) => values.clone(),
-            None if values_for == VariableRecipients::OneJob => values.clone().beside(&source.name),
-            None => values.for_variables(declared).beside(&source.name),
+        let file = ParsedJobFile::read(&source.text, |declared| match (&source.values, declared) {
+            (Some(values), _) => values.clone(),
+            (None, Some(declared)) if values_for == VariableRecipients::SeveralJobs => {
+                values.for_variables(declared).beside(&source.name)
+            }
+            (None, _) => values.clone().beside(&source.name),
         });
         Self {
             source,
@@ -78,6 +87,7 @@ impl UserJob {
             programs: BTreeMap::new(),
             tracked_artifacts: BTreeMap::new(),
             former_id: None,
+            copied_tree: None,
         }
     }
 
@@ -89,15 +99,30 @@ impl UserJob {
         job
     }
 
+    /// Replaces the path of its tree's copy in a text, e.g. in a result of `abspath`.
+    pub(crate) fn with_own_paths(&self, text: &str) -> String {
+        match &self.copied_tree {
+            Some((copy, original)) => text.replace(copy, original),
+            None => text.to_owned(),
+        }
+    }
+
     /// A file may be named, and also be in a folder.
     pub(crate) fn is_same(&self, other: &Self) -> bool {
         self.name() == other.name() && self.source.text == other.source.text
     }
 
+    /// Returns whether a real Nomad has made a job of the file.
+    pub fn is_parsed_by_nomad(&self) -> bool {
+        self.file
+            .by_nomad()
+            .is_some_and(|reading| reading.printed.is_some())
+    }
+
     /// Refuses a template that is not rendered.
     pub(crate) fn check_rendered(&self) -> Result<(), Failure> {
         match unrendered::find(self.name(), &self.source.text) {
-            Some((_, message)) if self.file.has_syntax_error => {
+            Some((_, message)) if self.file.has_syntax_error && !self.is_parsed_by_nomad() => {
                 Err(Failure::input(format!("{}: {message}", self.name())))
             }
             _ => Ok(()),
@@ -148,7 +173,9 @@ impl UserJob {
     /// Turns the refusal of its file into a finding.
     pub(crate) fn refusal(&self, version: &Version, failure: &Failure) -> RunFinding {
         let mut finding = RunFindingKind::Problem.with(failure.one_line());
-        let mut errors = self.findings(version, &self.source.text).into_iter();
+        let mut errors = self.findings(version, &self.source.text);
+        let of_servers = self.defer_to_nomad(&mut errors);
+        let mut errors = errors.into_iter().chain(of_servers);
         if let Some(error) = errors.find(|error| {
             error.severity == JobFindingSeverity::Error
                 && error.about != JobFindingSubject::Variable
@@ -164,7 +191,7 @@ impl UserJob {
         finding
     }
 
-    fn findings(&self, version: &Version, text: &str) -> Vec<job_check::JobFinding> {
+    fn findings(&self, version: &Version, text: &str) -> Vec<JobFinding> {
         let options = CheckOptions {
             version: Some(version.clone()),
             ..CheckOptions::default()
@@ -175,6 +202,11 @@ impl UserJob {
             values.folders.truncate(1);
         }
         job_check::check_with(self.name(), text, &options, &values).findings
+    }
+
+    /// Returns what Nomad has made of it, if one has read it.
+    pub fn by_nomad(&self) -> Option<Arc<NomadReading>> {
+        self.file.by_nomad()
     }
 
     /// Returns why the default release is too old for it.
@@ -193,14 +225,32 @@ impl UserJob {
         &self.source.name
     }
 
-    /// Refuses the file if this version of Nomad would, or could not start one of its tasks. Otherwise returns its warnings.
-    pub(crate) fn check(
-        &self,
-        version: &Version,
-        reads_hcl1: bool,
-    ) -> Result<Vec<RunFinding>, Failure> {
+    /// Refuses the file if Nomad has, or if it could not start one of its tasks. Otherwise returns its warnings. If no
+    /// Nomad has read it, our own checks judge it for simulated agents of this version.
+    pub(crate) fn check(&self, simulated: &Version) -> Result<Vec<RunFinding>, Failure> {
         self.check_rendered()?;
-        let failure = match self.check_with(version, reads_hcl1) {
+        if !self.is_parsed_by_nomad() {
+            self.source.check_encoding().map_err(Failure::input)?;
+        }
+        self.check_arguments()?;
+
+        let reading = self.file.by_nomad();
+        let version = reading
+            .as_ref()
+            .map_or(simulated, |reading| &reading.version);
+        let is_hcl1 = reading
+            .as_ref()
+            .map_or(self.file.is_hcl1, |reading| reading.is_hcl1);
+        let text = if is_hcl1 {
+            &self.file.text
+        } else {
+            &self.source.text
+        };
+        let mut findings = self.findings_of_any_edition(version, text);
+        let has_own_error = findings.iter().any(is_fatal);
+        // A cluster's servers judge these themselves.
+        drop(self.defer_to_nomad(&mut findings));
+        let failure = match self.judge(findings, text) {
             Ok(warnings) => return Ok(warnings),
             Err(failure) => failure,
         };
@@ -211,7 +261,13 @@ impl UserJob {
             );
         }
         for newer in [DEFAULT_VERSION, release::newest()] {
-            if newer > *version && self.check_with(&newer, reads_hcl1).is_ok() {
+            if newer > *version
+                && has_own_error
+                && !self
+                    .findings_of_any_edition(&newer, text)
+                    .iter()
+                    .any(is_fatal)
+            {
                 return Err(failure.hint(format!(
                     "--nomad-version {newer}    # for a new cluster of real Nomad"
                 )));
@@ -220,40 +276,58 @@ impl UserJob {
         Err(failure)
     }
 
-    fn check_with(&self, version: &Version, reads_hcl1: bool) -> Result<Vec<RunFinding>, Failure> {
+    /// Refuses a value for a variable that it does not declare. Nomad gets these in the environment, and would ignore it.
+    pub(crate) fn check_arguments(&self) -> Result<(), Failure> {
+        let mut errors = self.file.for_simulator().err().unwrap_or_default();
+        errors.retain(|error| matches!(error.kind, Problem::Undeclared { .. }));
+        if errors.is_empty() || self.file.has_syntax_error {
+            return Ok(());
+        }
+        Err(super::wrong(self.name(), None, &errors))
+    }
+
+    /// Returns only what Nomad says against the file.
+    #[cfg(feature = "live")]
+    pub(crate) fn rejection_by_nomad(&self) -> Failure {
+        let mut findings = Vec::new();
+        drop(self.defer_to_nomad(&mut findings));
+        let judged = self.judge(findings, &self.source.text);
+        judged.expect_err("Nomad has rejected the file")
+    }
+
+    fn findings_of_any_edition(&self, version: &Version, text: &str) -> Vec<JobFinding> {
         // What only Nomad Enterprise accepts is an assumption.
         let version = Version {
             build: "ent".parse().unwrap_or_default(),
             ..version.clone()
         };
+        let mut findings = self.findings(&version, text);
         let is_known = advisories::newer_than_known(&version).is_none();
-        let text = if self.file.is_hcl1 && (reads_hcl1 || version < Version::new(1, 9, 0)) {
-            &self.file.text
-        } else {
-            &self.source.text
-        };
+        findings.retain(|finding| !is_fatal(finding) || is_known && finding.place.is_some());
+        findings
+    }
+
+    /// Fails with the errors among the findings about a text, or returns their warnings.
+    fn judge(&self, findings: Vec<JobFinding>, text: &str) -> Result<Vec<RunFinding>, Failure> {
         let mut remarks = Vec::new();
-        let (mut errors, mut excerpts) = (Vec::new(), Excerpts::default());
-        for mut finding in self.findings(&version, text) {
+        let mut errors = Vec::new();
+        let mut excerpts = Excerpts::default();
+        for mut finding in findings {
             let in_text = finding.place;
             self.source.relocate(&mut finding);
             let (file, message) = (&finding.file, &finding.message);
-            match (finding.severity, finding.about, finding.place) {
-                (
-                    JobFindingSeverity::Error,
-                    JobFindingSubject::Names
-                    | JobFindingSubject::Values
-                    | JobFindingSubject::Version
-                    | JobFindingSubject::Task,
-                    Some(place),
-                ) if is_known => {
+            match finding.place {
+                Some(place) if is_fatal(&finding) => {
                     let excerpt = excerpts
                         .of_text(text, place.line, place.column)
                         .filter(|_| in_text == finding.place);
                     let line = format!("{file}:{}:{}: {message}", place.line, place.column);
-                    errors.push((rehearse_nomad::escape::line(&line), excerpt));
+                    errors.push((escape::line(&line), excerpt));
                 }
-                (JobFindingSeverity::Warning, _, Some(place)) => {
+                None if is_fatal(&finding) => {
+                    errors.push((escape::line(&format!("{file}: {message}")), None));
+                }
+                Some(place) if finding.severity == JobFindingSeverity::Warning => {
                     let place = format!("{file}:{}", place.line);
                     remarks.push(RunFindingKind::Warning.with(message).naming(&place));
                 }
@@ -296,6 +370,18 @@ impl UserJob {
         };
         serde_json::json!({ "Source": source, "Format": format, "VariableFlags": flags, "Variables": variables })
     }
+}
+
+/// Returns whether a finding keeps a job from running here. A missing value gets a placeholder, and a driver a stand-in.
+fn is_fatal(finding: &JobFinding) -> bool {
+    finding.severity == JobFindingSeverity::Error
+        && matches!(
+            finding.about,
+            JobFindingSubject::Names
+                | JobFindingSubject::Values
+                | JobFindingSubject::Version
+                | JobFindingSubject::Task
+        )
 }
 
 /// Collects the values of variables, as `nomad job run` does: also from files and the environment.

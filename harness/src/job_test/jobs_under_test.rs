@@ -251,9 +251,19 @@ impl JobsUnderTest {
         self.tests.check.is_some()
     }
 
+    /// Returns all versions of the jobs that run or are checked.
+    pub fn all_versions(&self) -> Vec<&UserJob> {
+        let mut jobs = self.files.all();
+        jobs.extend(self.other_versions());
+        for index in self.since.iter().flat_map(|since| &since.changed_skipped) {
+            jobs.push(&self.skipped[*index]);
+        }
+        jobs
+    }
+
     /// See [`UserJobFiles::check_for`].
-    pub async fn check_for(&mut self, request: &ClusterRequest) -> Result<(), Failure> {
-        let mut results = self.files.check_each(request, &self.next_versions).await;
+    pub fn check_for(&mut self, request: &ClusterRequest) -> Result<(), Failure> {
+        let mut results = self.files.check_each(request, &self.next_versions);
         let count = self.files.jobs.len();
         if self.mode.is_app() && results[..count].iter().any(Result::is_ok) {
             results.drain(..count);
@@ -300,11 +310,8 @@ impl JobsUnderTest {
     }
 
     /// Returns why the default release is too old for a job that runs or is checked.
-    pub fn why_newer_nomad(&self) -> Option<String> {
-        let mut others = Vec::from_iter(self.other_versions());
-        for index in self.since.iter().flat_map(|since| &since.changed_skipped) {
-            others.push(&self.skipped[*index]);
-        }
+    pub(crate) fn why_newer_nomad(&self) -> Option<String> {
+        let others = self.all_versions().split_off(self.files.jobs.len());
         self.files.why_newer_nomad(others)
     }
 

@@ -35,7 +35,6 @@ impl JobsUnderTest {
     pub fn add_skipped_jobs(
         &self,
         version: &Version,
-        reads_hcl1: bool,
         secrets: &RunSecrets,
         outcomes: &mut JobOutcomes,
     ) {
@@ -46,7 +45,7 @@ impl JobsUnderTest {
             .map(|index| &self.skipped[*index])
         {
             let id = job.profile().id;
-            let failure = job.check(version, reads_hcl1).err();
+            let failure = job.check(version).err();
             let reason = failure.map(|failure| rejection(job, &id, version, &failure, secrets));
             outcomes.add_skipped(&id, job.name(), reason);
         }
@@ -56,17 +55,16 @@ impl JobsUnderTest {
     pub fn check_files(
         &self,
         version: &Version,
-        reads_hcl1: bool,
         secrets: &RunSecrets,
         outcomes: &mut JobOutcomes,
     ) -> Result<(), Failure> {
         let mut failures = Vec::new();
         for (job, profile) in self.files.jobs.iter().zip(self.profiles()) {
-            let (id, Err(failure)) = (&profile.id, job.check(version, reads_hcl1)) else {
+            let (id, Err(failure)) = (&profile.id, job.check(version)) else {
                 continue;
             };
             let old = self.old_version_of(id);
-            if old.is_some_and(|old| old.check(version, reads_hcl1).is_ok()) {
+            if old.is_some_and(|old| old.check(version).is_ok()) {
                 outcomes.record_valid_old_version(id);
             }
             outcomes.reject(&rejection(job, id, version, &failure, secrets));

@@ -52,13 +52,19 @@ impl SupportingJobBlock {
         let Ok([job]) = <[UserJob; 1]>::try_from(jobs) else {
             return Err(self.problem(&format!("`{file}` must have exactly one job")));
         };
+        Ok(job)
+    }
+
+    /// Refuses a job that cannot support others. Nomad has read it by now, unless the agents are simulated.
+    fn check_job(&self, job: &UserJob) -> Result<(), Failure> {
         if job.file.has_syntax_error
-            && let Err(errors) = job.file.for_simulator()
+            && let Err(errors) = job.file.parsed()
         {
             let text = Some(job.source.text.as_str());
             return Err(crate::deploy::wrong(job.name(), text, &errors));
         }
 
+        let file = self.file.display();
         let profile = job.profile();
         if !profile.has_service_instance() {
             return Err(self.problem(&format!(
@@ -76,7 +82,7 @@ impl SupportingJobBlock {
                 )));
             }
         }
-        Ok(job)
+        Ok(())
     }
 }
 
@@ -127,8 +133,12 @@ impl SupportingJobs {
         secrets.add_all(&self.to_start.files.secrets());
     }
 
+    pub fn all(&self) -> Vec<&UserJob> {
+        self.to_start.files.all()
+    }
+
     /// Refuses what cannot work on these clusters, and asks for Consul and Vault if the jobs use them.
-    pub async fn check_for(&mut self, request: &mut ClusterRequest) -> Result<(), Failure> {
+    pub fn check_for(&mut self, request: &mut ClusterRequest) -> Result<(), Failure> {
         if let Some(block) = self.blocks.iter().find(|block| !block.hosts.is_empty())
             && !request.job_network.is_closed()
         {
@@ -137,7 +147,10 @@ impl SupportingJobs {
             ));
         }
         self.to_start.files.add_companions(request);
-        self.to_start.files.check_for(request, &[]).await?;
+        self.to_start.files.check_for(request, &[])?;
+        for (block, job) in self.blocks.iter().zip(&self.to_start.files.jobs) {
+            block.check_job(job)?;
+        }
         // They never run in production.
         self.to_start.files.given.production.original = None;
         Ok(())

@@ -2,9 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_cluster::engine::{EngineRequest, NomadCommand};
 use rehearse_jobspec::jobspec;
 use rehearse_live::attach::AttachError;
 use rehearse_nomad::client::{Api, ApiError};
+use rehearse_nomad::environment::Environment;
 use rehearse_nomad::escape;
 use rehearse_nomad::target::Target;
 use rehearse_plan::job_check::JobSourceText;
@@ -12,7 +14,7 @@ use rehearse_scenario::job::{ScenarioJobs, adapt};
 use serde_json::{Value, json};
 
 use super::jobs_under_test::{JobsUnderTest, Versions};
-use crate::deploy::UserJob;
+use crate::deploy::{JobValidation, UserJob};
 use crate::failure::Failure;
 
 /// Jobs as the cluster itself has parsed them.
@@ -30,7 +32,30 @@ impl WrittenJobs {
 }
 
 impl JobsUnderTest {
-    /// Lets Nomad parse the files. `namespace` is for jobs that name none.
+    /// Lets the user's own `nomad` read the files, as in their deployments. Returns a note if there is none.
+    pub async fn read_for_live_cluster(
+        &self,
+        environment: &Environment,
+    ) -> Result<Option<&'static str>, Failure> {
+        let jobs = self.all_versions();
+        if jobs.is_empty() {
+            return Ok(None);
+        }
+        let Some(nomad) = NomadCommand::at_hand(environment, &EngineRequest::default()).await
+        else {
+            let is_evaluated = jobs.iter().any(|job| job.may_read_files());
+            return Ok(is_evaluated.then_some(
+                "note: there is no `nomad` on PATH, so rehearse's own parser reads the files that your jobs name",
+            ));
+        };
+        for job in jobs {
+            job.read_by(&nomad, &job.file.given, JobValidation::Servers)
+                .await?;
+        }
+        Ok(None)
+    }
+
+    /// Lets the cluster parse the files that no `nomad` has read. `namespace` is for jobs that name none.
     pub(crate) async fn as_written(
         &self,
         api: &Api,
@@ -74,15 +99,24 @@ impl JobsUnderTest {
 
     /// Returns the text of each version of the jobs. Unlike what Nomad makes of it, that has no result of `uuidv4()`.
     pub(crate) fn texts(&self) -> Result<[BTreeSet<String>; 2], Failure> {
-        let first: Result<_, _> = self.files.jobs.iter().map(completed).collect();
-        let next: Result<_, _> = self.next_versions.iter().map(completed).collect();
+        let first: Result<_, _> = self.files.jobs.iter().map(identity).collect();
+        let next: Result<_, _> = self.next_versions.iter().map(identity).collect();
         Ok([first?, next?])
     }
 
     async fn parse(api: &Api, job: &UserJob, namespace: &str) -> Result<Value, Failure> {
         job.check_rendered()?;
         let JobSourceText { name, text, .. } = &job.source;
-        let (mut job, named) = if let Some(job) = adapt::written_api_job(text) {
+        if !job.is_parsed_by_nomad() {
+            job.source.check_encoding().map_err(Failure::input)?;
+        }
+        let (mut job, named) = if let Some(reading) = job.by_nomad() {
+            job.check_arguments()?;
+            let (Some(printed), Some(whole)) = (&reading.printed, reading.job()) else {
+                return Err(job.rejection_by_nomad());
+            };
+            (whole, printed["Namespace"].clone())
+        } else if let Some(job) = adapt::written_api_job(text) {
             let named = job["Namespace"].clone();
             (job, named)
         } else {
@@ -96,6 +130,14 @@ impl JobsUnderTest {
             job.insert("Namespace".to_owned(), named.unwrap_or(namespace).into());
         }
         Ok(job)
+    }
+}
+
+/// Returns a text that changes whenever the job does.
+fn identity(job: &UserJob) -> Result<String, Failure> {
+    match (completed(job), job.by_nomad()) {
+        (Err(_), Some(reading)) => Ok(json!(reading.printed).to_string()),
+        (text, _) => text,
     }
 }
 

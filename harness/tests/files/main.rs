@@ -17,6 +17,7 @@ mod mutations;
 mod needs;
 mod one_build;
 mod promises;
+mod read_by_nomad;
 mod render;
 #[path = "../rewrite/mod.rs"]
 mod rewrite;
@@ -47,6 +48,7 @@ fn main() {
         mutations::tests(),
         one_build::tests(),
         promises::tests(),
+        read_by_nomad::tests(),
         render::tests(),
         rewritten::tests(),
         rust_version::tests(),

@@ -476,6 +476,19 @@ pub fn bundle(members: &[ArchiveMember]) -> Bytes {
     tar.into_inner().expect("a vector takes any tar").into()
 }
 
+/// Returns a tar archive of files that only root may read, by their absolute paths.
+pub(crate) fn bundle_private(
+    files: &std::collections::BTreeMap<PathBuf, Vec<u8>>,
+) -> io::Result<Bytes> {
+    let mut tar = tar::Builder::new(Vec::new());
+    for (path, content) in files {
+        let mut header = header(0o600, content.len() as u64);
+        let path = path.strip_prefix("/").unwrap_or(path);
+        tar.append_data(&mut header, path, &content[..])?;
+    }
+    Ok(tar.into_inner()?.into())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -172,6 +172,8 @@ pub struct ContainerPlan {
     pub env: Vec<String>,
     /// `UID` or `UID:GID`.
     pub user: String,
+    /// It is created if necessary. Default: that of the image.
+    pub working_directory: Option<String>,
     /// Host name; empty if the network is shared.
     pub hostname: String,
     pub labels: Labels,
@@ -202,6 +204,7 @@ impl ContainerPlan {
             command,
             env: Vec::new(),
             user: String::new(),
+            working_directory: None,
             hostname: String::new(),
             labels: Labels::new(),
             network: NetworkAttachment::None,

@@ -22,6 +22,7 @@ pub(super) fn body(plan: &ContainerPlan) -> models::ContainerCreateBody {
     models::ContainerCreateBody {
         hostname: Some(plan.hostname.clone()).filter(|name| !name.is_empty()),
         user: Some(plan.user.clone()),
+        working_dir: plan.working_directory.clone(),
         env: Some(plan.env.clone()),
         image: Some(plan.image.clone()),
         // The command is used as the entry point, so that the image's own entry point does not run.

@@ -130,6 +130,8 @@ pub enum EngineError {
     /// A file for the image could not be read, or a program did not answer in time.
     #[error("{}", if is_timeout(.0) { "this machine is too slow" } else { "cannot make the agents' image" })]
     Assembly(#[source] std::io::Error),
+    #[error("cannot run `nomad` to read a job")]
+    Command(#[source] std::io::Error),
 }
 
 impl EngineError {

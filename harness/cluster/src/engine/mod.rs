@@ -28,6 +28,7 @@ mod image;
 mod images;
 mod libraries;
 mod license;
+mod nomad_command;
 mod packages;
 pub mod release;
 mod shim;
@@ -63,6 +64,7 @@ pub(crate) use cloud::asks_aws;
 pub use elf::ElfError;
 pub(crate) use license::license;
 pub use license::{License, LicenseError};
+pub use nomad_command::{NomadAnswer, NomadCall, NomadCommand};
 pub use release::{ReleaseError, ReleaseSource};
 pub use tested::DEFAULT_VERSION;
 pub(crate) use tested::{TESTED, have_run, tested_instead_of, tested_text};
@@ -188,18 +190,13 @@ impl EngineRequest {
         self.image.is_some() || !self.binaries.is_empty() || self.version.is_some()
     }
 
-    /// Returns the version of Nomad, if that is known before a cluster is started.
-    pub async fn named_version(&self) -> Option<Version> {
-        if self.version.is_some()
-            || self.image.is_some()
-            || !matches!(self.kind, EngineKind::Auto | EngineKind::Binary)
-        {
-            return self.version.clone();
+    /// Returns whether the options select simulated agents.
+    pub fn is_simulated(&self) -> bool {
+        match self.kind {
+            EngineKind::Simulator => true,
+            EngineKind::Auto => self.simulator_only().is_some() && !self.names_nomad(),
+            EngineKind::Binary | EngineKind::Release | EngineKind::Image => false,
         }
-        let path = self.binaries.get(&Arch::host()?)?.canonicalize().ok()?;
-        binary::native_version(&path, std::time::Duration::from_secs(10))
-            .await
-            .ok()
     }
 
     /// Returns the source of releases: the one requested, or the one from the environment.

@@ -36,6 +36,7 @@ mod keep_tasks;
 pub(crate) mod lifecycle;
 mod machine_faults;
 mod missing;
+mod nomad_command;
 mod order;
 mod own_setting;
 mod plan;

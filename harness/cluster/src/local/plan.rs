@@ -322,6 +322,7 @@ pub(super) fn container(
         // are dropped, too.
         sysctls: [("net.ipv4.conf.all.rp_filter".into(), "1".into())].into(),
         engine_socket: None,
+        working_directory: None,
     }
 }
 

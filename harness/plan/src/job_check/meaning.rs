@@ -154,7 +154,8 @@ fn check_task(task: &Block, log: &mut FindingLog<'_>) {
         for (function, first) in TEMPLATE_FUNCTIONS {
             if data.contains(function) {
                 let what = format!("`{function}` in a template");
-                log.needs_version(value_position(template, "data"), &what, first);
+                let at = value_position(template, "data");
+                log.on_clients(|log| log.needs_version(at, &what, first));
             }
         }
     }

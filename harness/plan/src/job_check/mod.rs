@@ -173,6 +173,8 @@ pub struct CheckedJobFile {
     pub until: Option<Version>,
     /// Drivers of its tasks.
     pub drivers: Vec<String>,
+    /// The Nomad that has read it; `None` if our parser has judged it alone.
+    pub nomad: Option<Version>,
     /// The findings, in the order of the file.
     pub findings: Vec<JobFinding>,
 }
@@ -268,6 +270,15 @@ impl<'a> FindingLog<'a> {
         } else {
             let message = format!("{why} (checked for Nomad {NEWEST})");
             self.warn(offset, JobFindingSubject::Task, message);
+        }
+    }
+
+    /// Marks what `record` reports as a mistake that servers accept, and that only a client finds.
+    fn on_clients(&mut self, record: impl FnOnce(&mut Self)) {
+        let known = self.findings.len();
+        record(self);
+        for finding in &mut self.findings[known..] {
+            finding.about = JobFindingSubject::Task;
         }
     }
 
@@ -375,6 +386,7 @@ pub fn check_with(
         job: job.map(|job| job.id),
         from: log.from,
         until: log.until,
+        nomad: None,
         findings,
     }
 }

@@ -5,13 +5,14 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::Arc;
 
+use rehearse_hcl::encoding;
 use rehearse_hcl::provenance::LineSites;
 use rehearse_hcl::source::Site;
 use rehearse_jobspec::jobspec::Values;
 use rehearse_nomad::listing::{self, ListingDepth, UnreadFileReason};
 
 use super::terraform::{self, ReadError};
-use super::{FilePosition, JobFileReadError, JobFinding, is_job_file, read};
+use super::{FilePosition, JobFileReadError, JobFinding, is_job_file, read_bytes};
 use crate::job_check::{JobFileError, JobFileToCheck};
 
 /// The text of a job.
@@ -20,6 +21,8 @@ pub struct JobSourceText {
     /// Its file, or where else it comes from.
     pub name: String,
     pub text: String,
+    /// The file, if it is not UTF-8. Nomad accepts other bytes in comments.
+    pub(super) undecoded: Option<Vec<u8>>,
     /// The values of its variables, if another program has rendered it. Those of the command line went to that one.
     pub values: Option<Values>,
     /// The place of its `jobspec` or its template, and those of the job's lines as far as they are known.
@@ -59,11 +62,10 @@ impl JobSourceText {
     ) -> Result<Vec<Self>, SourceError> {
         let name = path.display().to_string();
         if path == Path::new("-") {
-            let text = read(Path::new("/dev/stdin"))?;
-            return Ok(vec![Self::of_file("standard input", text)]);
+            return Ok(vec![Self::read("standard input", Path::new("/dev/stdin"))?]);
         }
         if !path.is_dir() {
-            return Ok(vec![Self::of_file(&name, read(path)?)]);
+            return Ok(vec![Self::read(&name, path)?]);
         }
         let mut jobs = if is_pack(path) {
             of_pack(path, values)?
@@ -106,10 +108,43 @@ impl JobSourceText {
         })
     }
 
+    pub fn read(name: &str, path: &Path) -> Result<Self, JobFileReadError> {
+        let bytes = read_bytes(path)?;
+        let text = String::from_utf8_lossy(&bytes).into_owned();
+        let is_text = encoding::decode_with_mark(&bytes).is_ok();
+        // UTF-16 has zeros, and no parser finds a job in it.
+        let has_zeros = bytes.contains(&0);
+        let source = Self {
+            undecoded: (!is_text).then_some(bytes),
+            ..Self::of_file(name, text)
+        };
+        if has_zeros {
+            source.check_encoding()?;
+        }
+        Ok(source)
+    }
+
+    /// Returns the job as Nomad gets it.
+    pub fn bytes(&self) -> &[u8] {
+        self.undecoded.as_deref().unwrap_or(self.text.as_bytes())
+    }
+
+    /// Fails if the text is not exactly what the file has.
+    pub fn check_encoding(&self) -> Result<(), JobFileReadError> {
+        match self.undecoded.as_deref().map(encoding::decode_with_mark) {
+            Some(Err(error)) => Err(JobFileReadError::Read {
+                path: self.name.clone().into(),
+                source: error.into(),
+            }),
+            _ => Ok(()),
+        }
+    }
+
     pub fn of_file(name: &str, text: String) -> Self {
         Self {
             name: name.to_owned(),
             text,
+            undecoded: None,
             values: None,
             written: None,
             listed: None,
@@ -209,7 +244,7 @@ fn of_folder(folder: &Path) -> Result<Vec<JobSourceText>, JobFileError> {
     for path in paths {
         jobs.push(JobSourceText {
             listed: listed.take(),
-            ..JobSourceText::of_file(&path.display().to_string(), read(&path)?)
+            ..JobSourceText::read(&path.display().to_string(), &path)?
         });
     }
     Ok(jobs)

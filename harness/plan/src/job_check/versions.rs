@@ -110,7 +110,7 @@ fn record_functions(start: usize, template: &str, log: &mut FindingLog<'_>) {
             && REMOVED_FUNCTIONS.contains(&name)
         {
             let what = format!("the template function `{word}`");
-            log.accepted_until(start, &what, &Version::new(1, 10, 1));
+            log.on_clients(|log| log.accepted_until(start, &what, &Version::new(1, 10, 1)));
         }
     }
 }

@@ -69,13 +69,9 @@ impl Attempt<'_> {
     }
 
     pub(super) fn supply<'a>(&'a self, progress: &'a ProgressReporter) -> ProgramProvider<'a> {
-        let mut supply = ProgramProvider::new(self.environment, self.docker.as_ref(), progress);
-        (supply.pull, supply.timeout) = (self.spec.pull, self.request.timeout);
-        supply.is_demonstration = self.request.is_demonstration;
+        let (request, docker) = (self.request, self.docker.as_ref());
+        let mut supply = request.program_provider(self.environment, docker, progress);
         supply.why_newer = self.why_newer.as_deref();
-        let adoption = self.spec.adoption.as_ref();
-        supply.original_version = adoption.and_then(|adoption| adoption.original_version());
-        supply.client_archs = self.spec.archs_of(Role::Client);
         supply
     }
 

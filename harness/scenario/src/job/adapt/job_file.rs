@@ -1,8 +1,9 @@
-//! Parses a job's file once, for all that need it: converts older formats, and sets variables that have no value.
+//! Parses a job's file once, for all that need it: converts older formats, and sets variables that have no value. Once
+//! a real Nomad has read the file, the job is Nomad's.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 use hcl_edit::expr::Expression;
 use hcl_edit::structure::Body;
@@ -13,9 +14,13 @@ use rehearse_jobspec::{drop_nulls, types};
 use serde_json::Value;
 
 use super::json::text;
-use super::{Assumption, Changes, JobSettingPath, ParsedJob, canonical_json, missing_parts};
+use super::{
+    Assumption, Changes, JobSettingPath, NomadReading, ParsedJob, canonical_json, missing_parts,
+};
+use crate::mutex::lock;
 
 /// A job's file, as far as it can be parsed.
+#[derive(Clone)]
 pub struct ParsedJobFile {
     /// Its text in HCL 2.
     pub text: String,
@@ -32,8 +37,11 @@ pub struct ParsedJobFile {
     /// Whether only Nomad up to 1.8 can read it.
     pub is_hcl1: bool,
     has_byte_order_mark: bool,
+    /// The placeholders of its variables.
     changes: Changes,
     content: Result<Arc<Content>, JobspecError>,
+    /// A cluster may get another version of Nomad than the one that was expected, which then reads it again.
+    by_nomad: Arc<Mutex<Option<Arc<NomadReading>>>>,
 }
 
 /// A text with valid syntax, evaluated with the values of its variables.
@@ -100,13 +108,13 @@ impl ParsedJobFile {
     }
 
     /// Parses a file. HCL 1 is converted to HCL 2, JSON is read as a job in the API's format, and variables without a
-    /// value get one. `values` gets the names of its variables.
-    pub fn read(text: &str, values: impl FnOnce(&BTreeSet<String>) -> Values) -> Self {
+    /// value get one. `values` gets the names of its variables, unless a syntax error hides them.
+    pub fn read(text: &str, values: impl FnOnce(Option<&BTreeSet<String>>) -> Values) -> Self {
         let has_byte_order_mark = text != without_mark(text);
         let text = without_mark(text);
         let body = hcl_text::parse_job(text).map_err(JobspecError::from);
         let declared = body.as_ref().map(declared_variables).unwrap_or_default();
-        let given = values(&declared);
+        let given = values(body.is_ok().then_some(&declared));
         let mut values = given.clone();
         let mut as_hcl2 = text.to_owned();
         let mut job = written_api_job(text);
@@ -124,11 +132,6 @@ impl ParsedJobFile {
             as_hcl2 = newer;
             content = Ok(converted);
             is_hcl1 = true;
-            changes.assume(
-                JobSettingPath::default(),
-                Assumption::Hcl1,
-                "the file is read as HCL 1, as `nomad job run -hcl1` does up to Nomad 1.8",
-            );
         }
         let content =
             content.map(|content| Arc::new(make_up_values(content, &mut values, &mut changes)));
@@ -143,21 +146,56 @@ impl ParsedJobFile {
             has_byte_order_mark,
             changes,
             content,
+            by_nomad: Arc::default(),
         }
     }
 
     /// Returns the job for simulated agents, or all errors for which Nomad itself would refuse the file.
     pub fn for_simulator(&self) -> Result<ParsedJob, Vec<JobspecError>> {
         let content = self.content.clone().map_err(|error| vec![error])?;
-        content.for_simulator(self.changes.clone())
+        content.for_simulator(self.changes(self.is_hcl1))
     }
 
-    /// Takes the job that Nomad has made of this file.
-    pub fn as_parsed_by_nomad(&self, job: Value) -> ParsedJob {
-        ParsedJob {
-            changes: self.changes.clone(),
-            ..ParsedJob::of(job)
+    fn changes(&self, is_hcl1: bool) -> Changes {
+        let mut changes = self.changes.clone();
+        if is_hcl1 {
+            changes.assume(
+                JobSettingPath::default(),
+                Assumption::Hcl1,
+                "the file is read as HCL 1, as `nomad job run -hcl1` does up to Nomad 1.8",
+            );
         }
+        changes
+    }
+
+    pub fn by_nomad(&self) -> Option<Arc<NomadReading>> {
+        lock(&self.by_nomad).clone()
+    }
+
+    pub fn set_by_nomad(&self, reading: NomadReading) {
+        *lock(&self.by_nomad) = Some(Arc::new(reading));
+    }
+
+    /// Returns the job to adapt: Nomad's if it has one, or else that for simulated agents.
+    pub fn parsed(&self) -> Result<ParsedJob, Vec<JobspecError>> {
+        if let Some(reading) = self.by_nomad()
+            && let Some(job) = reading.job()
+        {
+            return Ok(ParsedJob {
+                changes: self.changes(reading.is_hcl1),
+                ..ParsedJob::of(job)
+            });
+        }
+        match &self.job {
+            Some(job) => Ok(ParsedJob::of(job.clone())),
+            None => self.for_simulator(),
+        }
+    }
+
+    /// Returns the job in the API's format, unless only our parser can say what it is.
+    fn api_job(&self) -> Option<Value> {
+        let of_nomad = self.by_nomad().and_then(|reading| reading.job());
+        of_nomad.or_else(|| self.job.clone())
     }
 
     pub fn id(&self) -> Option<String> {
@@ -172,8 +210,7 @@ impl ParsedJobFile {
 
     /// Returns the job in the API's format, even if the file has errors.
     pub fn to_json(&self) -> Option<Value> {
-        let written = self.job.clone();
-        written.or_else(|| {
+        self.api_job().or_else(|| {
             let mut job = canonical_json(&self.job_despite_errors()?);
             missing_parts::add(&mut job, self.blocks()?);
             Some(job)
@@ -253,8 +290,8 @@ impl ParsedJobFile {
 
     /// Returns the job with all defaults, even if the file has errors.
     pub(super) fn job_despite_errors(&self) -> Option<types::Job> {
-        let mut job = match &self.job {
-            Some(job) => serde_json::from_value(job.clone()).ok()?,
+        let mut job = match self.api_job() {
+            Some(job) => serde_json::from_value(job).ok()?,
             None => self.content.as_ref().ok()?.job.clone()?,
         };
         jobspec::canonicalize(&mut job);
@@ -288,7 +325,11 @@ fn declared_variables(body: &Body) -> BTreeSet<String> {
     let labels = body
         .get_blocks("variable")
         .filter_map(|block| block.labels.first());
-    labels.map(|label| label.as_str().to_owned()).collect()
+    let several = body.get_blocks("variables");
+    let attributes = several.flat_map(|block| block.body.attributes());
+    let names = labels.map(|label| label.as_str());
+    let names = names.chain(attributes.map(|attribute| attribute.key.as_str()));
+    names.map(str::to_owned).collect()
 }
 
 fn make_up_values(content: Content, values: &mut Values, changes: &mut Changes) -> Content {
@@ -351,7 +392,7 @@ mod tests {
         );
         let prepare_text = |text: &str| {
             let prepared = prepare(text, &Values::default());
-            let differences = prepared.changes.differences();
+            let differences = prepared.changes(prepared.is_hcl1).differences();
             let differences = differences.iter().map(ToString::to_string);
             (prepared.text.clone(), differences.collect::<Vec<String>>())
         };

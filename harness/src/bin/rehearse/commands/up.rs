@@ -6,6 +6,7 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use clap::builder::FalseyValueParser;
+use nomad_harness::deploy::read_for_new_cluster;
 use nomad_harness::deploy::{self, JobStartOutcome};
 use nomad_harness::failure::Failure;
 use nomad_harness::host::CallingProgram;
@@ -118,7 +119,11 @@ pub async fn run(mut args: UpArgs, context: &Context) -> Result<ExitCode, Failur
         .transpose()?;
     let mut jobs = args.jobs.read()?;
     jobs.files.given.criteria = context.criteria();
-    jobs.files.check_for(&request, &[]).await?;
+    // Only its configuration says which Nomad such a cluster gets.
+    if terraform.is_none() || request.engine.names_nomad() {
+        read_for_new_cluster(&jobs.files.all(), &request, &context.host()).await?;
+    }
+    jobs.files.check_for(&request, &[])?;
     if terraform.is_none() {
         jobs.files.add_companions(&mut request);
     }

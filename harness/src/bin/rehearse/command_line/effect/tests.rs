@@ -37,7 +37,7 @@ const WITHOUT_RULE: &[(&str, &str)] = &[
     ("scenario fmt", "check"),
     (
         "job check",
-        "nomad-version drivers with with-var with-var-file var var-file",
+        "nomad-version nomad-binary drivers with with-var with-var-file var var-file",
     ),
     (
         "job run",

@@ -1,21 +1,25 @@
 //! `rehearse job check`.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use nomad_harness::deploy::{UserJob, VariableRecipients, flaws};
+use nomad_harness::deploy::{JobValidation, UserJob, VariableRecipients, flaws, read_with};
 use nomad_harness::excerpt::Excerpts;
 use nomad_harness::failure::Failure;
 use nomad_harness::from::values::unreadable;
 use nomad_harness::host::terraform_environment;
+use rehearse_cluster::engine::{EngineRequest, NomadCommand, parse_binary};
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
+use rehearse_nomad::spec::Arch;
 use rehearse_plan::aws::{AwsCluster, not_downloaded};
 use rehearse_plan::job_check::{
     self, CheckOptions, CheckedJobFile, JobFindingSeverity, JobFindingSubject, JobSourceText,
 };
+use rehearse_scenario::job::adapt::json;
 use rehearse_terraform::VariableInputs;
 use semver::Version;
 
@@ -26,7 +30,7 @@ use crate::print::output::{self, OutputFormat};
 /// Find mistakes in job files: syntax, fields, versions, drivers, ports.
 ///
 /// Names the oldest Nomad version that accepts each file. Exit code 2 if Nomad would reject any of
-/// them, or if one of their tasks cannot work.
+/// them, or if one of their tasks cannot work. If that Nomad is on this machine, it reads the files.
 #[derive(clap::Args)]
 #[command(after_help = "Example:
   rehearse job check jobs/*.nomad.hcl --nomad-version 1.3.0
@@ -39,6 +43,9 @@ pub struct JobCheckArgs {
     /// The Nomad version that you will use.
     #[arg(long, value_name = "VERSION", value_parser = rehearse_cluster::engine::parse_version)]
     nomad_version: Option<Version>,
+    /// A Nomad binary that reads the files [default: `nomad` on PATH, or a cached release].
+    #[arg(long, value_name = "[ARCH=]PATH")]
+    nomad_binary: Vec<String>,
     /// Drivers that your nodes offer, separated by commas.
     #[arg(long, value_name = "DRIVERS", value_delimiter = ',')]
     drivers: Option<Vec<String>>,
@@ -57,7 +64,7 @@ pub struct JobCheckArgs {
 }
 
 /// Runs the command.
-pub fn run(args: &JobCheckArgs, context: &Context) -> Result<ExitCode, Failure> {
+pub async fn run(args: &JobCheckArgs, context: &Context) -> Result<ExitCode, Failure> {
     let aws = args
         .with
         .as_deref()
@@ -84,8 +91,6 @@ pub fn run(args: &JobCheckArgs, context: &Context) -> Result<ExitCode, Failure> 
     if !unread.is_empty() {
         return Err(Failure::in_files(unread));
     }
-    let mut checked = Vec::new();
-    let mut shown = Vec::new();
     let jobs = Vec::from_iter(
         jobs.into_iter()
             .map(|job| UserJob::of(job, &values, VariableRecipients::SeveralJobs)),
@@ -94,23 +99,132 @@ pub fn run(args: &JobCheckArgs, context: &Context) -> Result<ExitCode, Failure> 
     let is_simulated = settings
         .iter()
         .any(|setting| setting.key == "engine" && setting.values == ["simulator"]);
-    for (UserJob { source: job, .. }, flaws) in jobs.iter().zip(flaws(&jobs)) {
-        let values = job.values.as_ref().unwrap_or(&values);
-        let mut outcome = job_check::check_with(&job.name, &job.text, &options, values);
+    let mut checked = Vec::new();
+    for UserJob { source, .. } in &jobs {
+        let values = source.values.as_ref().unwrap_or(&values);
+        let mut outcome = job_check::check_with(&source.name, &source.text, &options, values);
         outcome
             .findings
             .retain(|finding| is_simulated || finding.about != JobFindingSubject::Simulator);
-        let lines = findings(&mut outcome, job) + &add_flaws(&mut outcome, flaws);
-        shown.push(lines + &result(&outcome));
-        outcome.findings.iter().for_each(annotate);
         checked.push(outcome);
+    }
+    if !is_simulated {
+        ask_nomad(&jobs, &checked, args, context).await?;
+    }
+    check_encodings(&jobs)?;
+
+    let mut shown = Vec::new();
+    for ((job, outcome), flaws) in jobs.iter().zip(&mut checked).zip(flaws(&jobs)) {
+        use_verdict_of_nomad(job, outcome);
+        let lines = findings(outcome, &job.source) + &add_flaws(outcome, flaws);
+        shown.push(lines + &result(outcome));
+        outcome.findings.iter().for_each(annotate);
     }
     match context.format {
         OutputFormat::Json => output::json(&checked),
         OutputFormat::Text => shown.iter().for_each(|line| output::text(line)),
     }
+    if let Some(note) = note_on_judge(&jobs, args).filter(|_| !is_simulated) {
+        output::message(&note);
+    }
     let refused = checked.iter().any(CheckedJobFile::is_refused);
     Ok(output::exit_if(refused, Exit::WrongInput))
+}
+
+/// Lets Nomad read the files, if it is at hand. Unless its version is named, it gets none that is for other versions.
+async fn ask_nomad(
+    jobs: &[UserJob],
+    checked: &[CheckedJobFile],
+    args: &JobCheckArgs,
+    context: &Context,
+) -> Result<(), Failure> {
+    let mut request = EngineRequest {
+        version: args.nomad_version.clone(),
+        ..EngineRequest::default()
+    };
+    for text in &args.nomad_binary {
+        let (arch, path) = parse_binary(text).map_err(Failure::input)?;
+        if !path.is_file() {
+            let problem = format!("`--nomad-binary {text}`: no such file");
+            return Err(Failure::input_line(&problem));
+        }
+        request
+            .binaries
+            .extend(arch.or(Arch::host()).map(|arch| (arch, path)));
+    }
+    let Some(nomad) = NomadCommand::at_hand(&context.environment, &request).await else {
+        return Ok(());
+    };
+
+    let mut readable = Vec::new();
+    for (job, outcome) in jobs.iter().zip(checked) {
+        let fits = outcome.from <= nomad.version
+            && outcome.until.iter().all(|last| nomad.version <= *last);
+        if fits || args.nomad_version.is_some() {
+            readable.push(job);
+        }
+    }
+    read_with(&nomad, &readable, JobValidation::Command).await
+}
+
+fn check_encodings(jobs: &[UserJob]) -> Result<(), Failure> {
+    let mut problems = Vec::new();
+    for job in jobs.iter().filter(|job| !job.is_parsed_by_nomad()) {
+        if let Err(error) = job.source.check_encoding() {
+            problems.push((with_causes(&error), None));
+        }
+    }
+    if problems.is_empty() {
+        return Ok(());
+    }
+    Err(Failure::in_files(problems))
+}
+
+fn use_verdict_of_nomad(job: &UserJob, checked: &mut CheckedJobFile) {
+    let Some(reading) = job.by_nomad() else {
+        return;
+    };
+    // Nomad has got placeholders for missing values, and has read as HCL 1 only what needs `-hcl1`.
+    let mut findings = checked.findings.iter();
+    let lacks_value = findings.any(|finding| finding.about == JobFindingSubject::Variable);
+    if lacks_value && reading.rejection.is_some() || reading.is_hcl1 {
+        return;
+    }
+
+    checked.nomad = Some(reading.version.clone());
+    if let Some(parsed) = reading.job() {
+        checked.job = Some(json::text(&parsed, "ID").to_owned());
+        let groups = json::list(&parsed, "TaskGroups").iter();
+        let drivers = groups.flat_map(|group| json::field_texts(group, "Tasks", "Driver"));
+        checked.drivers = Vec::from_iter(BTreeSet::from_iter(drivers.map(str::to_owned)));
+    }
+    for mut error in job.defer_to_nomad(&mut checked.findings) {
+        if reading.is_validated {
+            error.severity = JobFindingSeverity::Warning;
+            error.message += ": `nomad job validate` accepts this, but servers may not";
+        } else {
+            error.message += " (by rehearse's own rules: only servers validate this job)";
+        }
+        checked.findings.push(error);
+    }
+    checked.findings.sort();
+}
+
+/// Says where our parser has judged alone.
+fn note_on_judge(jobs: &[UserJob], args: &JobCheckArgs) -> Option<String> {
+    let alone = jobs.iter().filter(|job| job.by_nomad().is_none()).count();
+    let files = match alone {
+        0 => return None,
+        1 if jobs.len() == 1 => "this file".to_owned(),
+        _ => format!("{alone} of {} files", jobs.len()),
+    };
+    let nomad = match &args.nomad_version {
+        Some(version) => format!("Nomad {version}"),
+        None => "suitable Nomad".to_owned(),
+    };
+    Some(format!(
+        "note: no {nomad} is on this machine, so rehearse's own parser has judged {files}: `--nomad-binary` names one"
+    ))
 }
 
 /// Adds what `run` finds before it starts a job. Nomad accepts all of that. Returns a line for each.

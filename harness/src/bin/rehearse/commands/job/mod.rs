@@ -37,7 +37,7 @@ enum Command {
 /// Runs a subcommand.
 pub async fn run(args: JobCommandArgs, context: &Context) -> Result<ExitCode, Failure> {
     match args.command {
-        Command::Check(args) => check::run(&args, context),
+        Command::Check(args) => check::run(&args, context).await,
         Command::Test(args) => Box::pin(test::run(*args, context)).await,
         Command::Run(args) => run::run(args, context).await,
         Command::Status(args) => status::run(args, context).await,

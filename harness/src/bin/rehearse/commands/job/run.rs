@@ -10,6 +10,7 @@ use nomad_harness::deploy::{
     VariableRecipients, note_on_unused, verdict_with,
 };
 use nomad_harness::failure::Failure;
+use rehearse_cluster::engine::EngineRequest;
 use rehearse_hcl::duration;
 use rehearse_nomad::client::DEFAULT_NAMESPACE;
 use rehearse_nomad::directory::AgentDirectory;
@@ -86,6 +87,8 @@ pub async fn run(args: JobRunArgs, context: &Context) -> Result<ExitCode, Failur
         output::message(&format!("warning: {}", broken.one_line()));
     }
     let cluster = context.open(&name).await?;
+    let engine = EngineRequest::default();
+    deploy::read_for_cluster(&files.all(), &cluster, &engine, &context.environment).await?;
     if files.jobs.len() > 1 {
         let outcomes = JobsToStart {
             files,

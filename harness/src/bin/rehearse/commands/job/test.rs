@@ -5,10 +5,10 @@ use std::process::ExitCode;
 
 use clap::Arg;
 use clap::builder::FalseyValueParser;
+use nomad_harness::deploy::read_for_new_cluster;
 use nomad_harness::failure::Failure;
 use nomad_harness::job_test::JobsUnderTest;
 use nomad_harness::runs::{self, ClusterSource, NewClusters, Reporter, RunOptions, ScenarioRun};
-use rehearse_cluster::engine::{DEFAULT_VERSION, EngineKind};
 use rehearse_cluster::local::ClusterRequest;
 use rehearse_jobspec::jobspec::releases::NEWEST;
 use rehearse_nomad::escape;
@@ -16,7 +16,6 @@ use rehearse_nomad::spec::Role;
 use rehearse_scenario::compare::LastResults;
 use rehearse_scenario::runner::RunRequest;
 use rehearse_scenario::scenario::JOB_START;
-use semver::Version;
 
 use crate::command_line::repeat;
 use crate::context::Context;
@@ -94,25 +93,27 @@ pub async fn run(args: JobTestArgs, context: &Context) -> Result<ExitCode, Failu
         mode: watched.mode,
         ..TerminalPrinter::new(context.format, args.steps)
     };
+    let mut all = watched.all_versions();
+    if !needs_no_run {
+        all.extend(supporting_jobs.all());
+    }
+    read_for_new_cluster(&all, &request, &context.host()).await?;
     let mut secrets = nomad_harness::job_test::add_job_secrets(context.secrets(), Some(&watched));
     supporting_jobs.add_secrets(&mut secrets);
     let mut jobs = watched.outcomes(context.criteria());
-    let nomad = expected_nomad(&request, &watched, context).await;
-    let (version, reads_hcl1) = nomad.clone().unwrap_or((NEWEST, true));
-    watched.add_skipped_jobs(&version, reads_hcl1, &secrets, &mut jobs);
+    let version = request.engine.version.clone().unwrap_or(NEWEST);
+    watched.add_skipped_jobs(&version, &secrets, &mut jobs);
     if needs_no_run {
         let reporter = Reporter::for_jobs(jobs, &args.report, &[], secrets, terminal);
         return terminal::finish(reporter, Ok(Vec::new()), context);
     }
-    if nomad.is_some()
-        && let Err(failure) = watched.check_files(&version, reads_hcl1, &secrets, &mut jobs)
-    {
+    if let Err(failure) = watched.check_files(&version, &secrets, &mut jobs) {
         let reporter = Reporter::for_jobs(jobs, &args.report, &[], secrets, terminal);
         return terminal::finish(reporter, Err(failure), context);
     }
-    watched.check_for(&request).await?;
+    watched.check_for(&request)?;
     watched.files.add_companions(&mut request);
-    supporting_jobs.check_for(&mut request).await?;
+    supporting_jobs.check_for(&mut request)?;
     let engine = context.host().connect(&request).await?;
     let mut new = Box::new(NewClusters::like(request));
     new.supporting_jobs = (!supporting_jobs.is_empty()).then_some(supporting_jobs);
@@ -144,32 +145,6 @@ fn cluster_request(args: &JobTestArgs, watched: &JobsUnderTest) -> Result<Cluste
         request.fix_count(Role::Server, 1);
     }
     Ok(request)
-}
-
-/// Returns the version to check the files for, and whether the agents may be simulated ones, which also read HCL 1.
-/// `None` if only the cluster will show the version.
-async fn expected_nomad(
-    request: &ClusterRequest,
-    watched: &JobsUnderTest,
-    context: &Context,
-) -> Option<(Version, bool)> {
-    let engine = &request.engine;
-    let is_simulated = engine.kind == EngineKind::Simulator;
-    if let Some(version) = engine.named_version().await {
-        return Some((version, is_simulated));
-    }
-    if is_simulated {
-        return Some((NEWEST, true));
-    }
-    let is_default =
-        !engine.names_nomad() && context.host().environment.find_program("nomad").is_none();
-    if !is_default {
-        return None;
-    }
-    match watched.why_newer_nomad() {
-        Some(_) => Some((NEWEST, true)),
-        None => Some((DEFAULT_VERSION, true)),
-    }
 }
 
 fn repeated_arguments(context: &Context) -> String {

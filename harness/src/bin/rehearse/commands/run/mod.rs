@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::FromArgMatches as _;
+use nomad_harness::deploy::{read_for_cluster, read_for_new_cluster};
 use nomad_harness::failure::Failure;
 use nomad_harness::fleet::FleetRuns;
 use nomad_harness::from::values;
@@ -13,6 +14,7 @@ use nomad_harness::job_test::JobsUnderTest;
 use nomad_harness::runs::{
     self, ClusterSource, Reporter, RunOptions, ScenarioRun, SelectedScenarios, repeat_command,
 };
+use rehearse_cluster::engine::EngineRequest;
 use rehearse_cluster::process::RuntimeChoice;
 use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
@@ -162,7 +164,14 @@ pub async fn run(mut args: RunArgs, context: &Context) -> Result<ExitCode, Failu
         if jobs.affected().is_some_and(|affected| affected.is_empty()) {
             return app::finish_without_run(jobs, &args.report, context);
         }
-        runs = nomad_harness::job_test::plan_app(runs, jobs, live);
+    }
+    if let Some(jobs) = &mut jobs_under_test {
+        if !args.fleet.fleet {
+            check_jobs(jobs, &args, live, context).await?;
+        }
+        if jobs.mode.is_app() {
+            runs = nomad_harness::job_test::plan_app(runs, jobs, live);
+        }
     }
     if args.fleet.fleet {
         return spread(&args, runs, first_seed, context).await;
@@ -171,17 +180,37 @@ pub async fn run(mut args: RunArgs, context: &Context) -> Result<ExitCode, Failu
     if live {
         return live::run(&args, runs, jobs_under_test.as_ref(), context).await;
     }
-    if let Some(jobs_under_test) = &mut jobs_under_test
-        && args.on.is_none()
-    {
-        jobs_under_test
-            .check_for(&args.cluster.request(engines::runtime(args.target)?)?)
-            .await?;
-    }
     if args.which.is_all() {
         announce_all(scenarios.len(), jobs_under_test.is_some());
     }
     run_here(&args, runs, jobs_under_test.as_ref(), context).await
+}
+
+/// Lets Nomad read the jobs, because that decides their runs. Refuses them if no new cluster would take them.
+async fn check_jobs(
+    jobs: &mut JobsUnderTest,
+    args: &RunArgs,
+    live: bool,
+    context: &Context,
+) -> Result<(), Failure> {
+    let environment = &context.environment;
+    if live {
+        if let Some(note) = jobs.read_for_live_cluster(environment).await? {
+            output::message(note);
+        }
+        return Ok(());
+    }
+    if let Some(name) = &args.on {
+        let (cluster, engine) = (context.open(name).await?, EngineRequest::default());
+        return read_for_cluster(&jobs.all_versions(), &cluster, &engine, environment).await;
+    }
+
+    let request = args.cluster.request(engines::runtime(args.target)?)?;
+    // Only its configuration says which Nomad such a cluster gets.
+    if args.from.is_none() || request.engine.names_nomad() {
+        read_for_new_cluster(&jobs.all_versions(), &request, &context.host()).await?;
+    }
+    jobs.check_for(&request)
 }
 
 /// From here on, no error may leave an earlier pass of these scenarios as their last result.
