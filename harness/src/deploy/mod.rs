@@ -31,6 +31,7 @@ pub use self::files::UserJobFiles;
 pub use self::fitted_job::{FittedUserJob, flaws};
 pub use self::follow::{FollowedJobResult, follow};
 pub use self::named::{all_jobs, find_job};
+pub(crate) use self::nomad_call::variable_files;
 pub use self::progress::has_canaries;
 pub use self::read_by_nomad::{JobValidation, read_for_cluster, read_for_new_cluster, read_with};
 pub use self::start::JobsToStart;

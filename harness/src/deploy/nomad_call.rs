@@ -27,12 +27,11 @@ impl UserJob {
         // Nomad converts a value of the environment as it does one of `-var`, but prefers that of a file.
         let mut variables = values.environment.clone();
         variables.extend(values.arguments.clone());
-        let files = values.files.iter();
         let call = NomadCall {
             arguments,
             job: self.source.bytes().to_vec(),
             variables,
-            variable_files: Vec::from_iter(files.map(|file| content(file, &values.arguments))),
+            variable_files: variable_files(values),
             ..NomadCall::default()
         };
         Vec::from_iter(self.directories().into_iter().map(|directory| NomadCall {
@@ -108,13 +107,24 @@ fn without_dots(path: &Path) -> Option<PathBuf> {
     Some(plain)
 }
 
+/// Returns the contents of the variable files that set anything.
+pub(crate) fn variable_files(values: &Values) -> Vec<Vec<u8>> {
+    let files = values.files.iter();
+    files
+        .filter_map(|file| content(file, &values.arguments))
+        .collect()
+}
+
 /// Returns a variable file as it is written, without the values that are for other jobs or that an argument overrides.
-fn content(file: &ValuesFile, arguments: &BTreeMap<String, String>) -> Vec<u8> {
+fn content(file: &ValuesFile, arguments: &BTreeMap<String, String>) -> Option<Vec<u8>> {
     let mut values = match file.to_json() {
         Value::Object(values) => values,
         _ => Map::new(),
     };
     values.retain(|name, _| !arguments.contains_key(name));
+    if values.is_empty() {
+        return None;
+    }
 
     // A pipe cannot be read twice.
     let path = Path::new(&file.name);
@@ -129,10 +139,10 @@ fn content(file: &ValuesFile, arguments: &BTreeMap<String, String>) -> Vec<u8> {
         let spans = kept.map(hcl_edit::Span::span);
         let lines: Option<Vec<&str>> = spans.map(|span| written.get(span?)).collect();
         if let Some(lines) = lines {
-            return (lines.join("\n") + "\n").into_bytes();
+            return Some((lines.join("\n") + "\n").into_bytes());
         }
     }
-    Value::Object(values).to_string().into_bytes()
+    Some(Value::Object(values).to_string().into_bytes())
 }
 
 #[cfg(test)]
@@ -150,7 +160,7 @@ mod tests {
 
         let kept = content(&values.files[0], &[("a".to_owned(), "2".to_owned())].into());
         assert_eq!(
-            String::from_utf8(kept).unwrap(),
+            String::from_utf8(kept.unwrap()).unwrap(),
             "b = <<EOT\r\n$${x}\r\nEOT\nc = 0.1 + 0.2\n"
         );
     }

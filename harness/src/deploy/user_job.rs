@@ -13,9 +13,7 @@ use rehearse_plan::job_check::{
     unrendered,
 };
 use rehearse_scenario::job::JobSettingLocations;
-use rehearse_scenario::job::adapt::{
-    JobProfile, JobSettings, JobSourceMap, NomadReading, ParsedJobFile,
-};
+use rehearse_scenario::job::adapt::{JobProfile, NomadReading, ParsedJobFile};
 use semver::Version;
 
 use super::launch::JobInputs;
@@ -91,14 +89,6 @@ impl UserJob {
         }
     }
 
-    /// Returns the same job from a text that contains its values and files.
-    pub(crate) fn with_values_in(&self, source: JobSourceText) -> Self {
-        let mut job = Self::of(source, &Values::default(), VariableRecipients::SeveralJobs);
-        job.file.inherit_changes(&self.file);
-        job.tracked_artifacts.clone_from(&self.tracked_artifacts);
-        job
-    }
-
     /// Replaces the path of its tree's copy in a text, e.g. in a result of `abspath`.
     pub(crate) fn with_own_paths(&self, text: &str) -> String {
         match &self.copied_tree {
@@ -141,33 +131,6 @@ impl UserJob {
             known.unwrap_or(self.name()).clone_into(&mut profile.id);
         }
         profile
-    }
-
-    /// For a job in the API's format, returns it as HCL, with the line of its file that each line comes from.
-    fn translated(&self) -> Option<(ParsedJobFile, Vec<usize>)> {
-        self.file.job.as_ref()?;
-        let (text, lines) = job_check::api_job_as_hcl(&self.file.text)?;
-        Some((ParsedJobFile::read(&text, |_| Values::default()), lines))
-    }
-
-    /// Returns what `--since` compares. See [`JobSettings::of`] for `rewrite`.
-    pub(crate) fn settings(&self, rewrite: &dyn Fn(String) -> String) -> JobSettings {
-        match self.translated() {
-            Some((hcl, _)) => JobSettings::of(&self.file, &hcl, rewrite),
-            None => JobSettings::of(&self.file, &self.file, rewrite),
-        }
-    }
-
-    /// Returns the places of [`Self::settings`].
-    pub(crate) fn outline(&self) -> JobSourceMap {
-        let Some((hcl, lines)) = self.translated() else {
-            return self.lines().outline;
-        };
-        let place = |line: usize| {
-            let in_file = lines.get(line - 1).copied().unwrap_or(1);
-            self.source.site(in_file).to_string()
-        };
-        JobSettingLocations::read(self.name(), &hcl, &place).outline
     }
 
     /// Turns the refusal of its file into a finding.

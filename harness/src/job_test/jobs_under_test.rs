@@ -49,6 +49,8 @@ pub struct JobsUnderTest {
     /// Whether a scenario that has no place for them is an error.
     pub(crate) must_run: bool,
     pub mode: JobTestMode,
+    /// The IDs of the jobs whose files were rejected before any cluster.
+    pub(crate) rejected: Vec<String>,
     /// Why a cluster has rejected some of the files.
     pub(crate) rejections: Mutex<Vec<RunFinding>>,
     /// Whether `job-template` is among the scenarios.
@@ -343,6 +345,7 @@ impl JobsUnderTest {
     /// Returns whether `app` disturbs a job.
     pub(crate) fn is_aimed_at(&self, job: &JobProfile) -> bool {
         job.is_service
+            && !self.rejected.contains(&job.id)
             && self.tests.aim.iter().all(|aim| *aim == job.id)
             && (self.since.is_none() || self.change_of(&job.id).is_some())
     }

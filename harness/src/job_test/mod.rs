@@ -4,6 +4,7 @@
 //! - `render/` reads the jobs that `--render` makes of a copy of the files (`tree_copy.rs`).
 //! - `since.rs` selects the jobs that a change has touched, and `unfollowed.rs` sorts the other changed files, with
 //!   the help of `inputs.rs` and `code.rs`. `tracked_artifacts.rs` finds the artifacts that come from the tree.
+//! - `versions.rs` pairs each job with its old version (`old_jobs.rs`), and compares what Nomad makes of both.
 //! - `outcomes.rs` creates each job's result before any cluster exists.
 //! - `plan.rs` plans the runs, `batches.rs` divides the jobs, and `run_queue.rs` decides which comes next.
 //! - `kept_jobs.rs` keeps the jobs between runs, and `stragglers.rs` moves some to a second cluster.
@@ -28,6 +29,7 @@ mod supporting_jobs;
 mod tracked_artifacts;
 mod tree_copy;
 mod unfollowed;
+mod versions;
 #[cfg(feature = "live")]
 mod written;
 

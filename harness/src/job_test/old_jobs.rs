@@ -3,10 +3,9 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use rehearse_jobspec::jobspec::{self, Values};
+use rehearse_jobspec::jobspec::Values;
 use rehearse_nomad::listing::{self, ListingDepth};
 use rehearse_plan::job_check::{JobFileError, JobSourceText, SourceError, is_job_file};
-use rehearse_scenario::job::adapt::{JobProfile, JobSettings};
 
 use super::old_tree::OldTree;
 use super::render::{RenderCommand, Rendering};
@@ -21,6 +20,8 @@ use crate::failure::Failure;
 pub struct OptionsBeforeChange {
     /// The values of the jobs' variables.
     pub arguments: BTreeMap<String, String>,
+    /// Those of `arguments` that come from `--old-var`.
+    pub old_values: BTreeMap<String, String>,
     pub var_files: Vec<PathBuf>,
     pub skipped: Vec<String>,
     pub render: Option<RenderCommand>,
@@ -36,12 +37,10 @@ pub struct ChangedOption {
 }
 
 pub(crate) struct OldJob {
-    /// Its text contains its values and the files that it reads.
+    /// It reads its files in the old tree.
     pub(crate) job: UserJob,
-    pub(crate) profile: JobProfile,
-    /// `None` if it lacked a file that the change has added.
-    pub(crate) settings: Option<JobSettings>,
-    pub(crate) overridden_defaults: BTreeMap<String, serde_json::Value>,
+    /// False if it has read a file of today that the change has added or edited.
+    pub(crate) is_whole: bool,
     /// The absolute path that its file has today. It may be deleted.
     pub(crate) path: Option<PathBuf>,
     /// The name that this file gets if today's patterns find it.
@@ -127,23 +126,28 @@ impl OldTree {
 
     fn read(&self, source: JobSourceText, values: &Values, today: &[PathBuf]) -> OldJob {
         let (file, root) = (PathBuf::from(&source.name), self.copy.root());
-        let name = file.strip_prefix(&root).unwrap_or(&file);
         let values = Values {
             folders: self.copy.folders_for(&file),
             ..values.clone()
         };
-        let written = UserJob::of(source, &values, VariableRecipients::SeveralJobs);
-        let lacks_file = written.file.read_files().any(|path| {
-            path.exists() && self.has_changed(path) && !resolved(path).starts_with(resolved(&root))
+        let mut job = UserJob::of(source, &values, VariableRecipients::SeveralJobs);
+        let lacks_file = job.file.read_files().any(|path| {
+            path.exists() && self.has_changed(path) && !resolved(path).starts_with(&root)
         });
-        let as_today = |text: String| self.copy.as_today(&text);
-        let text = jobspec::complete(&written.file.text, &written.file.values);
-        let text = as_today(text.unwrap_or_else(|_| written.source.text.clone()));
-        let source = JobSourceText::of_file(&format!("{}:{}", self.name, name.display()), text);
-        let (mut job, name_today) = (
-            written.with_values_in(source),
-            self.copy.name_today(&file, today),
-        );
+        self.copy.adopt(&mut job, |path| !self.has_changed(path));
+        // In a directory of today, Nomad would read today's files. A resource of Terraform names only such a one.
+        for own in [&mut job.file.values, &mut job.file.given] {
+            own.folders.retain(|folder| folder.starts_with(&root));
+            if own.folders.is_empty() {
+                own.folders.push(values.folders[0].clone());
+            }
+        }
+
+        job.source.rename_files(&|path| {
+            let name = path.strip_prefix(&root).unwrap_or(path);
+            format!("{}:{}", self.name, name.display()).into()
+        });
+        let name_today = self.copy.name_today(&file, today);
         // A file without an ID is known by its name, so both versions need the same.
         if job.profile().id == job.name()
             && let Some(name) = &name_today
@@ -152,10 +156,8 @@ impl OldTree {
         }
         self.use_tracked_artifacts(&mut job);
         OldJob {
-            profile: job.profile(),
             job,
-            settings: (!lacks_file).then(|| written.settings(&as_today)),
-            overridden_defaults: written.file.overridden_defaults(),
+            is_whole: !lacks_file,
             path: self.copy.today(&file),
             name_today,
         }

@@ -4,6 +4,7 @@ use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_scenario::accept::Criteria;
 use rehearse_scenario::job::JobTestMode;
+use rehearse_scenario::job::adapt::JobProfile;
 use rehearse_scenario::job_test::report::JobOutcomes;
 use rehearse_scenario::mutex::lock;
 use semver::Version;
@@ -51,30 +52,52 @@ impl JobsUnderTest {
         }
     }
 
-    /// Decides the jobs that `job check` rejects for this version of Nomad. Fails if that leaves none to run.
-    pub fn check_files(
+    /// Finds the files that are rejected without a cluster. They get no run, and cause none of other jobs.
+    pub fn set_aside_rejected(&mut self, version: &Version) {
+        for (job, profile) in self.files.jobs.iter().zip(self.profiles()) {
+            if job.check(version).is_err() {
+                self.rejected.push(profile.id);
+            }
+        }
+        if !self.rejected.is_empty() {
+            self.keep_affected();
+        }
+    }
+
+    pub fn are_all_rejected(&self) -> bool {
+        let profiles = self.profiles();
+        profiles.iter().all(|job| self.rejected.contains(&job.id))
+    }
+
+    /// Decides the jobs that were set aside. Returns the errors to print: the summary will not repeat them.
+    pub fn add_rejected_files(
         &self,
         version: &Version,
         secrets: &RunSecrets,
         outcomes: &mut JobOutcomes,
-    ) -> Result<(), Failure> {
-        let mut failures = Vec::new();
-        for (job, profile) in self.files.jobs.iter().zip(self.profiles()) {
-            let (id, Err(failure)) = (&profile.id, job.check(version)) else {
+    ) -> Vec<String> {
+        let mut errors = Vec::new();
+        for (job, JobProfile { id, .. }) in self.files.jobs.iter().zip(self.profiles()) {
+            if !self.rejected.contains(&id) {
+                continue;
+            }
+            let Err(failure) = job.check(version) else {
                 continue;
             };
-            let old = self.old_version_of(id);
+            let old = self.old_version_of(&id);
             if old.is_some_and(|old| old.check(version).is_ok()) {
-                outcomes.record_valid_old_version(id);
+                outcomes.record_valid_old_version(&id);
             }
-            outcomes.reject(&rejection(job, id, version, &failure, secrets));
-            failures.push(failure);
+            let reason = rejection(job, &id, version, &failure, secrets);
+            outcomes.reject(&reason);
+            if outcomes.take_over_reason(&id) {
+                let mut error = failure.text().trim_end().to_owned();
+                error.extend(reason.remedy.map(|remedy| format!("\n  note: {remedy}")));
+                secrets.hide(&mut error);
+                errors.push(error);
+            }
         }
-        let is_any_left = failures.len() < self.files.jobs.len();
-        match failures.into_iter().next() {
-            Some(failure) if !is_any_left => Err(failure),
-            _ => Ok(()),
-        }
+        errors
     }
 
     /// Decides the jobs that Nomad itself has rejected.

@@ -19,7 +19,7 @@ pub(crate) struct RunQueue {
     outcomes: BTreeMap<u64, JobOutcomes>,
     /// The jobs that run in their next version, by the same seed.
     rolled_out: BTreeMap<u64, BTreeSet<String>>,
-    /// The jobs that this cluster does not start, because they wait on another one, or are in another batch.
+    /// The jobs that this cluster does not start, because they wait on another one, are in another batch, or are rejected.
     elsewhere: BTreeSet<String>,
     /// How far the old versions of `--since` have got.
     old_stages: BTreeMap<String, JobStages>,
@@ -33,9 +33,12 @@ pub(crate) struct RunQueue {
 
 impl RunQueue {
     pub(crate) fn new(runs: Vec<ScenarioRun>, jobs_under_test: Option<&JobsUnderTest>) -> Self {
-        let jobs = jobs_under_test
+        let mut jobs = jobs_under_test
             .map(JobsUnderTest::profiles)
             .unwrap_or_default();
+        let rejected = jobs_under_test.iter().flat_map(|jobs| &jobs.rejected);
+        let elsewhere = BTreeSet::from_iter(rejected.cloned());
+        jobs.retain(|job| !elsewhere.contains(&job.id));
         let needs = jobs
             .iter()
             .map(|job| (job.id.clone(), job.needs(&jobs)))
@@ -45,6 +48,7 @@ impl RunQueue {
             runs: runs.into_iter().enumerate().collect(),
             services: services.map(|job| job.id).collect(),
             needs,
+            elsewhere,
             mode: jobs_under_test
                 .map(|jobs_under_test| jobs_under_test.mode)
                 .unwrap_or_default(),

@@ -3,11 +3,14 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use rehearse_cluster::local::ClusterRequest;
+use rehearse_jobspec::jobspec::Values;
 use rehearse_nomad::escape;
-use rehearse_plan::job_check::{self, JobSourceText, is_job_file};
+use rehearse_nomad::spelling::suggest;
+use rehearse_plan::job_check::{JobSourceText, is_job_file};
 use rehearse_scenario::accept::{Acceptance, Criteria};
 use rehearse_scenario::job::adapt::json::{all_tasks, list};
-use rehearse_scenario::job::adapt::{JobDiff, JobProfile, JobSettingPath, JobSettings, Substitute};
+use rehearse_scenario::job::adapt::{JobProfile, Substitute};
 use serde_json::Value;
 
 use super::JobsUnderTest;
@@ -16,11 +19,15 @@ use super::old_tree::OldTree;
 use super::render::Rendering;
 use super::tree_copy::resolved;
 use super::unfollowed::UnreadFiles;
+use super::versions::{Ancestor, VersionComparison};
 use crate::deploy::{UserJob, VariableRecipients};
 use crate::failure::Failure;
+use crate::host::CallingProgram;
 
 /// What a change has done to the jobs.
 pub(crate) struct Since {
+    /// The old versions read their files and artifacts in it.
+    _tree: OldTree,
     pub(crate) changed: Vec<ChangedJob>,
     deleted: Vec<String>,
     /// The old versions of the changed jobs, as far as they had one.
@@ -62,48 +69,6 @@ fn has_other_templates(old: &UserJob, new: &UserJob) -> bool {
         .any(|template| !known.contains(template))
 }
 
-fn copy(old: &UserJob) -> UserJob {
-    old.with_values_in(old.source.clone())
-}
-
-/// Returns the old version of each job. Several files may have the same ID, so equal jobs are paired first, then those
-/// in the same file, and then the others.
-fn pair(jobs: &[(&UserJob, JobSettings)], before: &[OldJob]) -> Vec<Option<usize>> {
-    let ids = Vec::from_iter(jobs.iter().map(|(job, _)| job.profile().id));
-    let mut partners = vec![None; jobs.len()];
-    let mut free = BTreeSet::from_iter(0..before.len());
-    let rules: [fn(&OldJob, &UserJob, &JobSettings) -> bool; 3] = [
-        |old, _, settings| old.settings.as_ref() == Some(settings),
-        |old, job, _| old.name_today.as_deref() == Some(Path::new(job.name())),
-        |_, _, _| true,
-    ];
-    for is_same in rules {
-        for (index, (job, settings)) in jobs.iter().enumerate() {
-            if partners[index].is_none() {
-                partners[index] = free.iter().copied().find(|old| {
-                    before[*old].profile.id == ids[index] && is_same(&before[*old], job, settings)
-                });
-                free.retain(|old| Some(*old) != partners[index]);
-            }
-        }
-    }
-    partners
-}
-
-/// Adds the artifacts whose tracked file has changed. Each version of the job gets its own.
-fn add_changed_artifacts(
-    diff: &mut JobDiff,
-    tree: &OldTree,
-    job: &UserJob,
-    settings: &JobSettings,
-) {
-    for (source, file) in &job.tracked_artifacts {
-        if tree.has_changed(file) {
-            diff.add_readers_of(source, settings);
-        }
-    }
-}
-
 /// Returns these IDs, and those of the jobs that they need.
 fn with_needed(mut ids: Vec<String>, all: &[JobProfile]) -> Vec<String> {
     let own = all.iter().filter(|job| ids.contains(&job.id));
@@ -114,42 +79,29 @@ fn with_needed(mut ids: Vec<String>, all: &[JobProfile]) -> Vec<String> {
 
 impl JobsUnderTest {
     /// Aims the runs at the jobs that have changed since the commit of `tree`. `patterns` are those that have found
-    /// the jobs. Returns warnings.
-    pub fn compare_with(
+    /// the jobs, and the Nomad of `request` reads those that may differ. Returns warnings.
+    pub async fn compare_with(
         &mut self,
         tree: OldTree,
         options: &OptionsBeforeChange,
         patterns: &[String],
+        request: &ClusterRequest,
+        host: &CallingProgram<'_>,
     ) -> Result<Vec<String>, Failure> {
         let values = tree.values(options)?;
         let mut warnings = Vec::new();
-        let mut rendering = None;
-        if let Some(command) = &options.render {
-            // The change may have added the script that the command calls.
-            let made = Rendering::of(command, &tree.copy).unwrap_or_else(|failure| {
-                let warning = format!(
-                    "warning: the jobs of `{}` are read as they are, because {}",
-                    tree.name,
-                    failure.one_line()
-                );
-                warnings.push(escape::line(&warning));
-                Rendering::default()
-            });
-            rendering = Some(made);
-        }
-        let mut before = tree.jobs(patterns, rendering.as_ref(), &values, &self.files.given)?;
-        self.add_broken_files(&before)?;
+        let before = self.old_jobs(&tree, options, patterns, &values, &mut warnings)?;
         let jobs = Vec::from_iter(self.files.jobs.iter().chain(&self.skipped));
-        let ids = BTreeSet::from_iter(jobs.iter().map(|job| job.profile().id));
-        for moved in tree.moved_jobs(patterns, &values) {
-            if ids.contains(&moved.profile.id) && before.iter().all(|old| old.path != moved.path) {
-                before.push(moved);
-            }
-        }
-        // A job that is no longer skipped has never been tested.
-        before.retain(|old| {
-            !options.skipped.contains(&old.profile.id) || self.skipped_ids.contains(&old.profile.id)
-        });
+        let comparison = VersionComparison {
+            jobs: &jobs,
+            before: &before,
+            have_files_changed: !tree.changed.is_empty() || self.rendered.is_some(),
+            request,
+            host,
+        };
+        let ancestors = comparison.ancestors().await?;
+        self.check_old_values(options, &before, &ancestors)?;
+
         let mut old_files = BTreeSet::from_iter(before.iter().filter_map(|old| old.path.clone()));
         old_files.extend(self.supporting_files.clone());
         let mut unread = UnreadFiles::find(&tree, patterns, &jobs, self, old_files);
@@ -164,7 +116,7 @@ impl JobsUnderTest {
                 tree.how_to_fetch()
             ));
         }
-        let mut since = self.changes(&tree, before, unread);
+        let mut since = self.changes(tree, &before, &ancestors, unread);
         for option in &options.changed {
             since.has_other_versions |= VERSIONS.contains(&option.key.as_str());
             if option.key == "accept" {
@@ -175,8 +127,93 @@ impl JobsUnderTest {
                 since.added_entries = added.filter_map(|entry| entry.parse().ok()).collect();
             }
         }
+        for value in options.old_values.values() {
+            self.files.given.other_secrets.add(value);
+        }
         self.since = Some(since);
         Ok(warnings)
+    }
+
+    /// Returns the jobs that the patterns found before the change.
+    fn old_jobs(
+        &mut self,
+        tree: &OldTree,
+        options: &OptionsBeforeChange,
+        patterns: &[String],
+        values: &Values,
+        warnings: &mut Vec<String>,
+    ) -> Result<Vec<OldJob>, Failure> {
+        let mut rendering = None;
+        if let Some(command) = &options.render {
+            // The change may have added the script that the command calls.
+            let made = Rendering::of(command, &tree.copy).unwrap_or_else(|failure| {
+                let warning = format!(
+                    "warning: the jobs of `{}` are read as they are, because {}",
+                    tree.name,
+                    failure.one_line()
+                );
+                warnings.push(escape::line(&warning));
+                Rendering::default()
+            });
+            rendering = Some(made);
+        }
+        let mut before = tree.jobs(patterns, rendering.as_ref(), values, &self.files.given)?;
+        self.add_broken_files(&before)?;
+        let jobs = Vec::from_iter(self.files.jobs.iter().chain(&self.skipped));
+        let ids = BTreeSet::from_iter(jobs.iter().map(|job| job.profile().id));
+        for moved in tree.moved_jobs(patterns, values) {
+            if ids.contains(&moved.job.profile().id)
+                && before.iter().all(|old| old.path != moved.path)
+            {
+                before.push(moved);
+            }
+        }
+        // A job that is no longer skipped has never been tested.
+        before.retain(|old| {
+            let id = old.job.profile().id;
+            !options.skipped.contains(&id) || self.skipped_ids.contains(&id)
+        });
+        Ok(before)
+    }
+
+    /// Refuses an `--old-var` that reaches no job. It would let a new image pass as no change.
+    fn check_old_values(
+        &self,
+        options: &OptionsBeforeChange,
+        before: &[OldJob],
+        ancestors: &[Ancestor],
+    ) -> Result<(), Failure> {
+        let today = self.files.jobs.iter().chain(&self.skipped);
+        let jobs = Vec::from_iter(today.chain(before.iter().map(|old| &old.job)));
+        let declared = BTreeSet::from_iter(jobs.iter().flat_map(|job| &job.file.declared));
+        let is_any_changed = ancestors
+            .iter()
+            .any(|old| !matches!(old, Ancestor::Same(_)));
+        // The variables of `--render`, of a pack, of Terraform and of a broken file show only by their effect.
+        let may_have_others = self.rendered.is_some()
+            || jobs
+                .iter()
+                .any(|job| job.source.values.is_some() || job.file.has_syntax_error);
+
+        let mut problems = Vec::new();
+        for (name, value) in &options.old_values {
+            let is_same = self.files.given.values.arguments.get(name) == Some(value);
+            if declared.contains(name) || may_have_others && (is_any_changed || is_same) {
+                continue;
+            }
+            let why = if self.rendered.is_some() {
+                format!(", and `--render` gives the same jobs with another `NOMAD_VAR_{name}`")
+            } else {
+                suggest(name, declared.iter().map(|name| name.as_str()))
+            };
+            problems.push(format!(
+                "`--old-var {name}=...`: no job declares this variable{why}"
+            ));
+        }
+        if problems.is_empty() {
+            return Ok(());
+        }
+        Err(Failure::input(escape::joined(&problems)))
     }
 
     /// A file that had a job, and that still exists, is not deleted. If it is no job any more, it must be rejected.
@@ -187,12 +224,12 @@ impl JobsUnderTest {
                 continue;
             };
             let mut jobs = self.files.jobs.iter_mut().chain(&mut self.skipped);
-            let former_id = Some(old.profile.id.clone());
+            let former_id = Some(old.job.profile().id);
             if let Some(job) = jobs.find(|job| Path::new(job.name()) == name) {
                 job.former_id = former_id;
             } else if !is_printed && is_job_file(name) != Ok(true) {
-                let text = job_check::read(name).map_err(Failure::input)?;
-                let source = JobSourceText::of_file(&name.display().to_string(), text);
+                let source = JobSourceText::read(&name.display().to_string(), name);
+                let source = source.map_err(Failure::input)?;
                 let job = UserJob::of(
                     source,
                     &self.files.given.values,
@@ -205,31 +242,37 @@ impl JobsUnderTest {
         Ok(())
     }
 
-    fn changes(&self, tree: &OldTree, before: Vec<OldJob>, mut unread: UnreadFiles) -> Since {
+    fn changes(
+        &self,
+        tree: OldTree,
+        before: &[OldJob],
+        ancestors: &[Ancestor],
+        mut unread: UnreadFiles,
+    ) -> Since {
         let jobs = self.files.jobs.iter().chain(&self.skipped);
-        let jobs = Vec::from_iter(jobs.map(|job| (job, job.settings(&|text| text))));
         let profiles = self.profiles();
-        let client_files = self.changed_client_files(tree);
+        let client_files = self.changed_client_files(&tree);
         let (mut changed, mut old_jobs, mut changed_skipped) = (Vec::new(), Vec::new(), Vec::new());
-        for (index, partner) in pair(&jobs, &before).into_iter().enumerate() {
-            let ((job, settings), old) = (&jobs[index], partner.map(|partner| &before[partner]));
-            let mut diff = JobDiff::between(old.and_then(|old| old.settings.as_ref()), settings);
-            let has_same_inputs =
-                !self.add_changed_inputs(&mut diff, tree, &client_files, job, settings);
-            add_changed_artifacts(&mut diff, tree, job, settings);
+        for (index, (job, ancestor)) in jobs.zip(ancestors).enumerate() {
+            let old = ancestor.position().map(|position| &before[position]);
             if let Some(old) = old.filter(|_| index < profiles.len()) {
-                unread.add_overridden_defaults(job, &old.overridden_defaults);
+                unread.add_overridden_defaults(job, &old.job.file.overridden_defaults());
             }
-            if diff.is_empty() {
+            let has_same_inputs = !self.has_changed_inputs(job, &tree, &client_files);
+            let mut artifacts = job.tracked_artifacts.values();
+            if matches!(ancestor, Ancestor::Same(_))
+                && has_same_inputs
+                && !artifacts.any(|file| tree.has_changed(file))
+            {
                 continue;
             }
+
             let Some(profile) = profiles.get(index) else {
                 changed_skipped.push(index - profiles.len());
                 continue;
             };
             // A cluster has only one version of the inputs.
-            let can_start =
-                |old: &OldJob| old.profile.has_service_instance() && old.settings.is_some();
+            let can_start = |old: &OldJob| old.job.profile().has_service_instance() && old.is_whole;
             changed.push(ChangedJob {
                 id: profile.id.clone(),
                 has_other_templates: !has_same_inputs
@@ -237,9 +280,10 @@ impl JobsUnderTest {
                 old: old.map(|_| old_jobs.len()),
                 rolls_out: profile.is_service && has_same_inputs && old.is_some_and(can_start),
             });
-            old_jobs.extend(old.map(|old| copy(&old.job)));
+            old_jobs.extend(old.map(|old| old.job.clone()));
         }
         let mut since = Since {
+            _tree: tree,
             changed,
             deleted: Vec::new(),
             old: old_jobs,
@@ -249,7 +293,7 @@ impl JobsUnderTest {
             has_other_versions: false,
             old_profiles: Vec::new(),
         };
-        for OldJob { profile, .. } in before {
+        for profile in before.iter().map(|old| old.job.profile()) {
             if self.skipped_ids.contains(&profile.id) {
                 continue;
             }
@@ -273,26 +317,14 @@ impl JobsUnderTest {
         changed
     }
 
-    /// Adds the changed files of `--client-files` and `--acl-policy` that a job gets. Returns whether there are any.
-    fn add_changed_inputs(
-        &self,
-        diff: &mut JobDiff,
-        tree: &OldTree,
-        client_files: &[&str],
-        job: &UserJob,
-        settings: &JobSettings,
-    ) -> bool {
-        let mut has_any = false;
-        for target in client_files {
-            has_any |= diff.add_readers_of(target, settings);
-        }
-        for [id, file, _] in &self.files.given.production.policies {
-            if tree.has_changed(Path::new(file)) && *id == job.profile().id {
-                diff.add_input(JobSettingPath::default());
-                has_any = true;
-            }
-        }
-        has_any
+    /// Returns whether a job gets a changed file of `--client-files` or `--acl-policy`.
+    fn has_changed_inputs(&self, job: &UserJob, tree: &OldTree, client_files: &[&str]) -> bool {
+        let mut policies = self.files.given.production.policies.iter();
+        client_files
+            .iter()
+            .any(|target| job.file.uses_client_files(target))
+            || policies
+                .any(|[id, file, _]| tree.has_changed(Path::new(file)) && *id == job.profile().id)
     }
 
     pub fn has_since(&self) -> bool {
@@ -364,10 +396,11 @@ impl JobsUnderTest {
                 .cloned(),
         );
         let is_touched = |id: &String| self.change_of(id).is_some() || since.deleted.contains(id);
+        let runs_changed = |id: &String| is_touched(id) && !self.rejected.contains(id);
         let affected = all[..count].iter().filter(|job| {
             since.has_other_versions
                 || is_touched(&job.id)
-                || job.needs(&all).iter().any(is_touched)
+                || job.needs(&all).iter().any(runs_changed)
         });
         Some(affected.map(|job| job.id.clone()).collect())
     }
@@ -377,6 +410,7 @@ impl JobsUnderTest {
         let Some(mut ids) = self.affected() else {
             return;
         };
+        let rejected = Vec::from_iter(ids.extract_if(.., |id| self.rejected.contains(id)));
         if !ids.is_empty() {
             if self.tests.has_tests() {
                 return;
@@ -384,7 +418,7 @@ impl JobsUnderTest {
             ids.extend(self.tests.aim.clone());
         }
         let profiles = self.profiles();
-        let ids = with_needed(ids, &profiles);
+        let ids = [with_needed(ids, &profiles), rejected].concat();
         // Jobs with the same ID stay together, so that they keep their numbers.
         let jobs = self.files.jobs.iter().zip(&profiles);
         let kept = jobs.filter(|(_, profile)| ids.contains(&profile.id));
@@ -406,9 +440,35 @@ impl JobsUnderTest {
 
 #[cfg(test)]
 mod tests {
+    use futures::FutureExt as _;
+    use rehearse_cluster::engine::{EngineKind, EngineRequest};
+    use rehearse_cluster::progress::ProgressReporter;
+    use rehearse_nomad::environment::Environment;
+    use rehearse_nomad::spec::{Arch, ClusterSpec};
+    use rehearse_nomad::target::Target;
+    use rehearse_nomad::timeline::TimelineListener;
+    use rehearse_scenario::runner::TestInputs;
+
     use super::*;
     use crate::deploy::UserJobFiles;
     use crate::deploy::launch::JobInputs;
+    use crate::host::Printer;
+
+    struct Silent;
+
+    impl Printer for Silent {
+        fn message(&self, _: &str) {}
+
+        fn progress(&self, _: &str) {}
+
+        fn view(&self) -> Box<dyn AsRef<ProgressReporter> + Send + Sync> {
+            Box::new(Box::new(ProgressReporter::silent()))
+        }
+
+        fn listener(&self, _: &str, _: &dyn Target) -> Option<TimelineListener> {
+            None
+        }
+    }
 
     fn shell(folder: &Path, script: &str) {
         let git = "git() { command git -c user.name=a -c user.email=a@b.test \"$@\"; }";
@@ -447,8 +507,20 @@ mod tests {
             ..JobsUnderTest::default()
         };
         let tree = OldTree::of(commit, &patterns)?;
-        let warnings =
-            jobs_under_test.compare_with(tree, &OptionsBeforeChange::default(), &patterns)?;
+        let engine = EngineRequest {
+            kind: EngineKind::Simulator,
+            ..EngineRequest::default()
+        };
+        let request = ClusterRequest::new(ClusterSpec::new("test", Arch::Amd64), engine);
+        let host = CallingProgram {
+            environment: &Environment::of_process(),
+            printer: &Silent,
+            interrupted: || Box::pin(std::future::pending()),
+            test: &TestInputs::default(),
+        };
+        let options = OptionsBeforeChange::default();
+        let comparison = jobs_under_test.compare_with(tree, &options, &patterns, &request, &host);
+        let warnings = comparison.now_or_never().expect("no Nomad reads them")?;
         assert_eq!(warnings, [""; 0]);
         Ok(jobs_under_test)
     }

@@ -5,6 +5,7 @@ use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
+use crate::deploy::UserJob;
 use crate::deploy::files::files;
 use crate::failure::Failure;
 
@@ -180,6 +181,18 @@ impl TreeCopy {
             ".".into(),
             today.with_file_name(""),
         ]
+    }
+
+    /// Lets a job read its files here. Nomad looks in only one directory, so those that exist only today are copied.
+    pub(crate) fn adopt(&self, job: &mut UserJob, may_add: impl Fn(&Path) -> bool) {
+        for path in job.file.read_files().map(|path| resolved(path)) {
+            if may_add(&path) && self.find(&path).is_none() {
+                // Nomad reports a file that is still missing.
+                let _added = self.add(&path);
+            }
+        }
+        let (copy, original) = (self.root(), &self.original);
+        job.copied_tree = Some((copy.display().to_string(), original.display().to_string()));
     }
 
     /// Replaces the path of this copy in a text by that of the original.

@@ -121,7 +121,8 @@ impl UnreadFiles {
             if old.get(&name).is_some_and(|before| *before != default) {
                 let subject = format!("{}:var.{name}.default", job.profile().id);
                 let place = job
-                    .outline()
+                    .lines()
+                    .outline
                     .place(&JobSettingPath::of_variable(&name))
                     .to_owned();
                 let why = "another value overrides it. To test it, do not set the variable";

@@ -194,7 +194,9 @@ fn batches_of_jobs(
         processors: machine.processors,
         is_simulated,
     };
-    let batches = batches::divide(&jobs.profiles(), capacity)?;
+    let mut profiles = jobs.profiles();
+    profiles.retain(|job| !jobs.rejected.contains(&job.id));
+    let batches = batches::divide(&profiles, capacity)?;
     if batches.len() > 1 {
         options.reporter.printer().progress(&format!(
             "testing the jobs in {} batches: the engine's machine has {} CPUs and {} MiB of memory",

@@ -82,6 +82,7 @@ fn main() {
         applications::hints::tests(),
         applications::judged::tests(),
         applications::like::tests(),
+        applications::read_by_nomad::tests(),
         applications::rendered::tests(),
         applications::results::tests(),
         applications::stand_ins::tests(),

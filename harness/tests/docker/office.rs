@@ -220,10 +220,14 @@ fn write_old_and_new_job(folder: &Path) {
     }
 }
 
-/// Caches a program that has this version, and fails as an agent.
+/// Caches a program that has this version, accepts any job, and fails as an agent.
 pub async fn cache_broken_release(folder: &Path, version: &str) {
     let source = format!(
-        r#"int puts(const char *); int main(int count, char **words) {{ puts("Nomad v{version}"); return words[1][0] == 'a'; }}"#
+        r#"int puts(const char *);
+        int main(int count, char **words) {{
+            puts(words[1][0] == 'j' ? "{{\"Job\": {{\"ID\": \"a\"}}}}" : "Nomad v{version}");
+            return words[1][0] == 'a';
+        }}"#
     );
     std::fs::write(folder.join("broken.c"), source).unwrap();
     let built = Command::new("cc")

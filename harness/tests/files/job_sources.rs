@@ -179,16 +179,16 @@ fn a_job_in_utf_16_is_found_in_its_folder_and_rejected() {
 
 fn a_job_in_latin_1_is_rejected_with_its_line() {
     let job = JOB.replace("COUNT", "meta { city = \"K@ln\" }");
-    for command in [
-        "job check jobs/web.nomad",
-        "job check jobs",
-        "job test --engine simulator jobs/web.nomad",
-        "job test --engine simulator jobs",
+    for (command, expected) in [
+        ("job check jobs/web.nomad", 2),
+        ("job check jobs", 2),
+        ("job test --engine simulator jobs/web.nomad", 30),
+        ("job test --engine simulator jobs", 30),
     ] {
         let line =
             format!(r"mkdir jobs; LC_ALL=C tr @ '\366' <job >jobs/web.nomad; rehearse {command}");
         let (code, text) = shell(&[("job", &job)], &line);
-        assert_eq!(code, Some(2), "{command}: {text}");
+        assert_eq!(code, Some(expected), "{command}: {text}");
         for wanted in [
             "`jobs/web.nomad`",
             "line 3 is not UTF-8: save the file as UTF-8",

@@ -270,7 +270,7 @@ fn a_job_in_json_is_rejected_as_by_the_check() {
 fn a_job_in_another_encoding_hides_no_change() {
     let latin_1 = r"printf '# K\366ln\n' >>jobs/web.nomad.hcl";
     let (code, text) = since(WEB, latin_1, "jobs");
-    assert!(code == Some(2) && text.contains("is not UTF-8"), "{text}");
+    assert!(code == Some(30) && text.contains("is not UTF-8"), "{text}");
 
     let before = format!("{WEB}; {latin_1}");
     let (_, text) = since(&before, &format!("{WEB}; rm jobs/other.nomad.hcl"), "jobs");

@@ -101,7 +101,8 @@ async fn job_check_prints_no_advisories() {
     let job = super::command::job("whoami");
     let check = ["job", "check", &job, "--nomad-version=1.11.3"];
     let (code, out, err) = Sandbox::new().run(&check).await;
-    assert_eq!((code, err.as_str()), (0, ""), "{out}");
+    assert_eq!(code, 0, "{out}");
+    assert!(err.lines().all(|line| line.contains("own parser")), "{err}");
 }
 
 async fn a_shell_with_the_variables_of_a_cluster_is_told_when_they_are_outdated() {

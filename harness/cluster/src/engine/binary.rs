@@ -32,7 +32,7 @@ pub(super) async fn find(
         .cloned()
         .or_else(|| on_path(context, "nomad"))
         .ok_or(EngineError::NoBinary { arch: context.arch })?;
-    let path = shim::resolve(context, path).await;
+    let path = shim::resolve(context.environment, context.time_limit(), path).await;
     Ok(path.canonicalize().unwrap_or(path))
 }
 

@@ -77,7 +77,7 @@ impl ProgramProvider<'_> {
             local = binary::on_path(&context, product.command());
         }
         let mut path = match local {
-            Some(path) => shim::resolve(&context, path).await,
+            Some(path) => shim::resolve(context.environment, context.time_limit(), path).await,
             None => download(&context, product, source, request).await?,
         };
         if path.is_dir() {

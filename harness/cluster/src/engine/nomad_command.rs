@@ -10,13 +10,9 @@ use rehearse_nomad::environment::Environment;
 use rehearse_nomad::spec::Arch;
 use semver::Version;
 
-use super::{
-    ANSWER_MAX, DEFAULT_VERSION, EngineError, EngineRequest, ProgramProvider, binary, shim,
-};
+use super::{ANSWER_MAX, DEFAULT_VERSION, EngineError, EngineRequest, binary, shim};
 use crate::docker::archive::bundle_private;
 use crate::docker::{AgentRuntime, ContainerPlan, labels, run_and_remove};
-use crate::process::ProcessRuntime;
-use crate::progress::ProgressReporter;
 
 /// Enough for the largest job file under emulation.
 const WITHIN: Duration = Duration::from_mins(5);
@@ -129,9 +125,6 @@ impl NomadCommand {
     /// release. It must have the version of the request, if that has one.
     pub async fn at_hand(environment: &Environment, request: &EngineRequest) -> Option<Self> {
         let arch = Arch::host()?;
-        let processes = ProcessRuntime::new(environment);
-        let silent = ProgressReporter::silent();
-        let context = ProgramProvider::new(environment, &processes, &silent).context(arch);
         let release = request.version.as_ref().unwrap_or(&DEFAULT_VERSION).clone();
         let candidates = [
             request.binaries.get(&arch).cloned(),
@@ -140,7 +133,7 @@ impl NomadCommand {
         ];
 
         for path in candidates.into_iter().flatten() {
-            let path = shim::resolve(&context, path).await;
+            let path = shim::resolve(environment, ANSWER_MAX, path).await;
             if let Ok(path) = std::path::absolute(path)
                 && let Ok(version) = binary::native_version(&path, ANSWER_MAX).await
                 && request.version.iter().all(|wanted| *wanted == version)

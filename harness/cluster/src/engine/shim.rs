@@ -2,8 +2,9 @@
 
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
+use std::time::Duration;
 
-use super::EngineContext;
+use rehearse_nomad::environment::Environment;
 
 /// Returns whether a program on `PATH` only starts another one.
 pub(super) fn is_shim(path: &Path) -> bool {
@@ -12,7 +13,7 @@ pub(super) fn is_shim(path: &Path) -> bool {
 }
 
 /// Returns the program that a shim would start in the current folder. Returns any other path unchanged.
-pub(super) async fn resolve(context: &EngineContext<'_>, path: PathBuf) -> PathBuf {
+pub(super) async fn resolve(environment: &Environment, limit: Duration, path: PathBuf) -> PathBuf {
     if !is_shim(&path) {
         return path;
     }
@@ -20,7 +21,7 @@ pub(super) async fn resolve(context: &EngineContext<'_>, path: PathBuf) -> PathB
         .canonicalize()
         .ok()
         .filter(|real| real.ends_with("mise"));
-    let Some(manager) = linked.or_else(|| context.environment.find_program("asdf")) else {
+    let Some(manager) = linked.or_else(|| environment.find_program("asdf")) else {
         return path;
     };
     let mut which = tokio::process::Command::new(manager);
@@ -29,7 +30,7 @@ pub(super) async fn resolve(context: &EngineContext<'_>, path: PathBuf) -> PathB
         .args(path.file_name())
         .stdin(Stdio::null())
         .kill_on_drop(true);
-    match tokio::time::timeout(context.time_limit(), which.output()).await {
+    match tokio::time::timeout(limit, which.output()).await {
         Ok(Ok(said)) if said.status.success() => {
             String::from_utf8_lossy(&said.stdout).trim().into()
         }

@@ -35,7 +35,6 @@ use serde::Serialize;
 use self::terraform::AwsCluster;
 
 pub use self::file::{JobFileReadError, read, read_bytes, searchable_text};
-pub use self::json::api_job_as_hcl;
 pub use self::recognise::is_job_file;
 pub use self::sources::{JobSourceText, SourceError};
 

@@ -1,5 +1,6 @@
 //! Runs the user's command in a copy of their files.
 
+use std::collections::BTreeMap;
 use std::io::{self, Read};
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
@@ -29,6 +30,8 @@ pub struct RenderCommand {
     pub text: String,
     /// It runs in the copy of this directory.
     pub directory: PathBuf,
+    /// The values of `--var` for its side, which it gets as `NOMAD_VAR_NAME`.
+    pub variables: BTreeMap<String, String>,
 }
 
 impl RenderCommand {
@@ -65,10 +68,12 @@ impl RenderCommand {
 
     fn output(&self, directory: &Path, within: Duration) -> io::Result<Output> {
         let deadline = Instant::now() + within;
+        let variables = self.variables.iter();
         let mut child = Command::new("sh")
             .args(["-c", GUARD, "sh", &self.text])
             .current_dir(directory)
             .env("NO_COLOR", "1")
+            .envs(variables.map(|(name, value)| (format!("NOMAD_VAR_{name}"), value)))
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped())
@@ -115,6 +120,7 @@ mod tests {
         let command = RenderCommand {
             text: text.to_owned(),
             directory: PathBuf::new(),
+            variables: BTreeMap::new(),
         };
         command.output(Path::new("/"), within)
     }

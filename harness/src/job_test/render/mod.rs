@@ -202,6 +202,7 @@ fn parse(mut source: JobSourceText, values: &Values, copy: &TreeCopy) -> UserJob
         ..values.clone()
     };
     let mut job = UserJob::of(source, &values, VariableRecipients::SeveralJobs);
+    copy.adopt(&mut job, |_| true);
     job.source.rename_files(&|path| name_of(path, copy));
     job
 }

@@ -7,6 +7,7 @@ pub mod hints;
 pub mod judged;
 pub mod like;
 mod mistakes;
+pub mod read_by_nomad;
 pub mod rendered;
 pub mod results;
 mod rules;

@@ -19,7 +19,7 @@ use semver::Version;
 use self::names::{Meaning, Name};
 use self::node::{JsonNode, quoted};
 use super::versions::version;
-use super::{CheckOptions, FindingLog, JobFindingSeverity, JobFindingSubject, check_body, parse};
+use super::{FindingLog, JobFindingSeverity, JobFindingSubject, check_body, parse};
 
 /// Returns whether a text is a job in the API's format, not any other JSON.
 pub(crate) fn is_job(text: &str) -> bool {
@@ -80,16 +80,6 @@ pub(super) fn check(values: &Values, log: &mut FindingLog<'_>) -> Option<Job> {
         }
     }
     job
-}
-
-/// Translates a job in the API's format to HCL. Also returns for each line from which one of the JSON it comes.
-pub fn api_job_as_hcl(json: &str) -> Option<(String, Vec<usize>)> {
-    let options = CheckOptions::default();
-    let mut log = FindingLog::new("", json, &options);
-    let Translation { text, sources, .. } = Translation::of(JsonNode::first(json)?, &mut log)?;
-    let starts = sources.iter().map(|(source, _)| source.span(json).start);
-    let lines = starts.map(|start| log.lines.position(start).0).collect();
-    Some((text, lines))
 }
 
 /// Where the label of a block comes from.

@@ -5,15 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
-use hcl_edit::expr::Expression;
 use hcl_edit::structure::Body;
-use hcl_edit::visit_mut::{VisitMut, visit_expr_mut};
 use rehearse_hcl::{text as hcl_text, without_mark};
 use rehearse_jobspec::jobspec::{self, JobFileBlock, JobspecError, Problem, Values};
 use rehearse_jobspec::{drop_nulls, types};
-use serde_json::Value;
+use serde_json::{Value, json};
 
-use super::json::text;
+use super::has_word;
+use super::json::{list, text, texts};
 use super::{
     Assumption, Changes, JobSettingPath, NomadReading, ParsedJob, canonical_json, missing_parts,
 };
@@ -102,11 +101,6 @@ impl Content {
 }
 
 impl ParsedJobFile {
-    /// Takes over the assumptions of the file whose values were written into this one's text.
-    pub fn inherit_changes(&mut self, original: &Self) {
-        self.changes = original.changes.clone();
-    }
-
     /// Parses a file. HCL 1 is converted to HCL 2, JSON is read as a job in the API's format, and variables without a
     /// value get one. `values` gets the names of its variables, unless a syntax error hides them.
     pub fn read(text: &str, values: impl FnOnce(Option<&BTreeSet<String>>) -> Values) -> Self {
@@ -245,47 +239,42 @@ impl ParsedJobFile {
         self.blocks().into_iter().flat_map(|file| &file.read_files)
     }
 
-    /// Returns the whole file with its values and the files that it reads, if its blocks do not say everything about
-    /// it: it has an error, a value that only Nomad can compute, or another format than HCL 2. Comments and layout
-    /// are left out as far as it can be parsed. Otherwise returns the variables without a value, if there are any.
-    pub(super) fn fingerprint(&self) -> Option<String> {
-        let Self {
-            text, values, job, ..
-        } = self;
-        if let Some(job) = job {
-            return Some(format!("{} {job}", self.has_byte_order_mark));
+    /// Returns whether our parser has found no error, and knows all values.
+    pub fn is_understood(&self) -> bool {
+        self.job.is_some()
+            || self.content.as_ref().is_ok_and(|content| {
+                let mut problems = content.problems.iter();
+                problems.all(|problem| matches!(problem.kind, Problem::NotSimulated(_)))
+                    && !has_unknown_value(&content.blocks)
+            })
+    }
+
+    /// Returns what our parser has made of the file, including the parts that simulated agents ignore.
+    pub fn evaluated(&self) -> Value {
+        if let Some(job) = &self.job {
+            return json!([job, self.has_byte_order_mark]);
         }
-        let is_understood = self.content.as_ref().is_ok_and(|content| {
-            let mut problems = content.problems.iter();
-            problems.all(|problem| matches!(problem.kind, Problem::NotSimulated(_)))
-                && !has_unknown_value(&content.blocks)
-        });
-        if is_understood && !self.is_hcl1 {
-            let mut unset = Vec::from_iter(values.arguments.keys());
-            unset.retain(|name| !self.given.arguments.contains_key(*name));
-            return (!unset.is_empty()).then(|| format!("{unset:?}"));
-        }
-        let whole = jobspec::complete(text, values).unwrap_or_else(|_| text.clone());
-        let body = hcl_text::parse_body(&whole).map(hcl::Body::from);
-        let whole = match body {
-            Ok(body) => format!("{body:?}"),
-            Err(_) => whole.replace("\r\n", "\n"),
+        let job = self.blocks().and_then(|file| file.block("job"));
+        json!([job.map(block_values), self.is_hcl1])
+    }
+
+    /// Returns whether the job names a path of the clients, or has this source of a volume.
+    pub fn uses_client_files(&self, target: &str) -> bool {
+        let Some(job) = self.to_json() else {
+            return has_word(&self.text, target);
         };
-        Some(format!("{} {whole}", self.is_hcl1))
+        if target.starts_with('/') {
+            return texts(&job).iter().any(|text| has_word(text, target));
+        }
+        let groups = list(&job, "TaskGroups").iter();
+        let volumes = groups.filter_map(|group| group["Volumes"].as_object());
+        volumes
+            .flatten()
+            .any(|(_, volume)| volume["Source"] == target)
     }
 
     pub(crate) fn blocks(&self) -> Option<&JobFileBlock> {
         Some(&self.content.as_ref().ok()?.blocks)
-    }
-
-    /// Returns its blocks with one fixed result for `uuidv4()`; `None` if [`Self::blocks`] are the same each time.
-    pub(super) fn repeatable_blocks(&self) -> Option<JobFileBlock> {
-        let content = self.content.as_ref().ok()?;
-        content.text.contains(RANDOM_FUNCTION).then(|| {
-            let mut body = content.body.clone();
-            FixedUuid.visit_body_mut(&mut body);
-            jobspec::read_blocks(&content.text, &body, &self.values)
-        })
     }
 
     /// Returns the job with all defaults, even if the file has errors.
@@ -299,19 +288,10 @@ impl ParsedJobFile {
     }
 }
 
-const RANDOM_FUNCTION: &str = "uuidv4";
-
-struct FixedUuid;
-
-impl VisitMut for FixedUuid {
-    fn visit_expr_mut(&mut self, expression: &mut Expression) {
-        match expression {
-            Expression::FuncCall(call) if call.name.name.as_str() == RANDOM_FUNCTION => {
-                *expression = "4c5e0d1a-7b39-4f62-8a04-d3e19b6f27c8".into();
-            }
-            _ => visit_expr_mut(self, expression),
-        }
-    }
+fn block_values(block: &JobFileBlock) -> Value {
+    let attributes = BTreeMap::from_iter(block.attribute_values());
+    let inner = block.blocks_by_type().flatten().map(block_values);
+    json!([block.name, block.labels, attributes, Vec::from_iter(inner)])
 }
 
 fn has_unknown_value(block: &JobFileBlock) -> bool {

@@ -13,7 +13,6 @@ mod change;
 mod companions;
 mod constraints;
 mod containers;
-mod diff;
 mod exec;
 mod features;
 mod folders;
@@ -60,7 +59,6 @@ pub use assumption::Assumption;
 pub use change::{ChangeKind, Changes, JobChange};
 pub use companions::{fill_companions, place_secrets};
 pub use containers::{TaskImage, TaskImageLogin, has_containers};
-pub use diff::{JobDiff, JobSettings};
 pub use features::{ClusterFeatures, ProductionFacts};
 pub use job_file::{ParsedJobFile, written_api_job};
 pub use nomad_reading::NomadReading;
@@ -299,8 +297,6 @@ fn fit(mut job: Value, mut changes: Changes, features: &ClusterFeatures) -> Fitt
     }
 }
 
-#[cfg(test)]
-mod diff_tests;
 #[cfg(test)]
 mod real_nodes_tests;
 #[cfg(test)]

@@ -270,7 +270,9 @@ impl<'r> JobTestTable<'r> {
                 assumed.retain(|other| {
                     (&other.subjects, &other.places) != (&reason.subjects, &reason.places)
                 });
-                lines.push(format!("{}: {}", row.result(), reason.text));
+                if !row.is_reason_printed {
+                    lines.push(format!("{}: {}", row.result(), reason.text));
+                }
                 lines.extend(row.lines_below(shown_max));
             }
         }

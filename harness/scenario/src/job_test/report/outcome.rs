@@ -63,6 +63,8 @@ pub(super) struct JobOutcome {
     /// Whether its file was valid before the change of `--since`.
     was_valid: bool,
     pub(super) now: Trial,
+    /// Whether the terminal has shown why its file is rejected.
+    pub(super) is_reason_printed: bool,
 }
 
 impl JobOutcome {
@@ -173,6 +175,13 @@ impl JobOutcomes {
                 &self.criteria,
             );
         }
+    }
+
+    /// Lets the caller print why a job has failed, in place of the summary. Returns false if the failure is accepted.
+    pub fn take_over_reason(&mut self, job: &str) -> bool {
+        let outcome = self.entry(job);
+        outcome.is_reason_printed = outcome.result() == JobResult::Failed;
+        outcome.is_reason_printed
     }
 
     /// Records that the old version of a job was valid, before the new one is found not to be.

@@ -102,7 +102,7 @@ pub(super) const HEADINGS: &[(&str, &str)] = &[
     (
         YOUR_JOBS,
         "job job-var job-var-file nomad-var client-files host-volume acl-policy fact accept job-timeout \
-         new-version render since skip-job request request-header request-expect check aim pull",
+         new-version render since old-var skip-job request request-header request-expect check aim pull",
     ),
     (
         FROM_TERRAFORM,

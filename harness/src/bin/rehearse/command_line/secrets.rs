@@ -128,9 +128,10 @@ fn start_before_secret<'t>(option: &str, text: &'t str, known: &RunSecrets) -> O
 
 /// For `job test`, a `--var` that no scenario declares is a `--job-var`.
 fn meaning<'o>(option: &'o str, name: &str, invocation: &CommandInvocation) -> &'o str {
-    if option == "var"
-        && invocation.name == "job test"
-        && !ScenarioSelection::app_variables().contains(name)
+    if option == "old-var"
+        || option == "var"
+            && invocation.name == "job test"
+            && !ScenarioSelection::app_variables().contains(name)
     {
         "job-var"
     } else {

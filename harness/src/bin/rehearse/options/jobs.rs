@@ -12,6 +12,7 @@ use nomad_harness::job_test::{
 use nomad_harness::runs::ScenarioSelection;
 use rehearse_cluster::local::ClusterRequest;
 use rehearse_hcl::duration;
+use rehearse_jobspec::jobspec::Values;
 use rehearse_scenario::job::{JobTestMode, ScenarioJobs, UserRequest};
 
 use crate::command_line::effect::CommandInvocation;
@@ -98,7 +99,7 @@ pub struct WatchArgs {
     #[arg(long, requires = "job_files", value_name = "FILE")]
     new_version: Option<PathBuf>,
     /// Run this command with `sh` in a copy of your files, and test the jobs that it prints, or else those that it leaves
-    /// there. With `--since`, the old files are rendered, too.
+    /// there. With `--since`, the old files are rendered, too. It gets each side's variables as `NOMAD_VAR_NAME`.
     #[arg(long, conflicts_with = "new_version", value_name = "COMMAND", value_parser = clap::builder::NonEmptyStringValueParser::new())]
     render: Option<String>,
     /// Leave out this job, e.g. one that cannot be tested here. May be repeated.
@@ -113,6 +114,9 @@ pub struct WatchArgs {
         value_name = "REF"
     )]
     since: Option<String>,
+    /// With `--since`: set a variable for the old versions only, e.g. to the image that runs today. May be repeated.
+    #[arg(long, requires = "since", value_name = "NAME=VALUE")]
+    old_var: Vec<String>,
     /// Send this request during the fault, e.g. `http://web/orders`. The host is a service of your jobs, which may be
     /// your proxy. A status of 400 or more is a failure. May be repeated [default: the jobs' health checks].
     #[arg(long, requires = "job_files", value_name = "URL")]
@@ -145,6 +149,10 @@ impl WatchArgs {
         !self.files.job_files.is_empty()
     }
 
+    pub fn has_since(&self) -> bool {
+        self.since.is_some()
+    }
+
     /// Finds the jobs, if any were named.
     pub fn read(
         &self,
@@ -158,16 +166,14 @@ impl WatchArgs {
         let mut watched = self.find(self.files.given()?, existing_cluster, context)?;
         watched.mode = mode;
         self.narrow(&mut watched)?;
-        if mode.is_app() && !existing_cluster {
-            self.compare(&mut watched, None, context)?;
-        }
         Ok(Some(watched))
     }
 
     /// Finds the jobs of `job test`, which also get `--var` and `--var-file`, and its supporting jobs. Selects its scenarios.
-    pub fn read_for_test(
+    pub async fn read_for_test(
         &self,
         variables: &JobVariableArgs,
+        request: &ClusterRequest,
         context: &Context,
     ) -> Result<(JobsUnderTest, SupportingJobs, ScenarioSelection), Failure> {
         let (vars, files) = self.variables(Some(variables), &[], context);
@@ -180,7 +186,8 @@ impl WatchArgs {
         let blocks = context.settings.supporting_jobs.clone();
         let supporting_jobs = SupportingJobs::read(blocks, &watched.files.given)?;
         watched.rely_on(&supporting_jobs)?;
-        self.compare(&mut watched, Some(variables), context)?;
+        self.compare(&mut watched, Some(variables), request, context)
+            .await?;
         Ok((watched, supporting_jobs, selection))
     }
 
@@ -224,7 +231,7 @@ impl WatchArgs {
             ..ScenarioJobs::default()
         };
         if let Some(text) = &self.render {
-            let command = render_command(text, context)?;
+            let command = render_command(text, &given.values, context)?;
             let (jobs, warnings) =
                 JobsUnderTest::rendered(&command, &self.files.job_files, given, tests)?;
             output::each_message(&warnings);
@@ -256,11 +263,12 @@ impl WatchArgs {
         Ok(())
     }
 
-    /// Applies `--since`.
-    fn compare(
+    /// Applies `--since`. The Nomad of `request` reads the jobs that may have changed.
+    pub async fn compare(
         &self,
         watched: &mut JobsUnderTest,
         of_test: Option<&JobVariableArgs>,
+        request: &ClusterRequest,
         context: &Context,
     ) -> Result<(), Failure> {
         let Some(commit) = &self.since else {
@@ -270,24 +278,33 @@ impl WatchArgs {
         let changed = context.settings.changed_since(&tree, &context.invocation);
         let (vars, var_files) = self.variables(of_test, &changed, context);
         // A value that was invalid has set nothing.
-        let values = job_variables::values(&vars, &[]).unwrap_or_default();
+        let mut values = job_variables::values(&vars, &[]).unwrap_or_default();
+        let old_values = job_variables::values(&self.old_var, &[])?.arguments;
+        values.arguments.extend(old_values.clone());
         // Jobs that were templates before the setting was added need it, too.
         let render = before(&changed, "render", self.render.as_slice()).pop();
         let render = render.or_else(|| self.render.clone());
         let options = OptionsBeforeChange {
-            render: render.and_then(|text| render_command(&text, context).ok()),
+            render: render.and_then(|text| render_command(&text, &values, context).ok()),
             arguments: values.arguments,
+            old_values,
             var_files,
             skipped: before(&changed, "skip_job", &self.skip_job),
             changed,
         };
-        output::each_message(&watched.compare_with(tree, &options, &self.files.job_files)?);
+        let (patterns, host) = (&self.files.job_files, context.host());
+        let comparison = watched.compare_with(tree, &options, patterns, request, &host);
+        output::each_message(&Box::pin(comparison).await?);
         Ok(())
     }
 }
 
 /// Like `--check`, a command runs only if the command line says so. That of `rehearse.hcl` runs in the file's directory.
-fn render_command(text: &str, context: &Context) -> Result<RenderCommand, Failure> {
+fn render_command(
+    text: &str,
+    values: &Values,
+    context: &Context,
+) -> Result<RenderCommand, Failure> {
     let mut directory = Path::new(".");
     if !context.invocation.is_typed("render") {
         if !context.invocation.has("allow-commands") {
@@ -304,6 +321,7 @@ fn render_command(text: &str, context: &Context) -> Result<RenderCommand, Failur
     Ok(RenderCommand {
         text: text.to_owned(),
         directory: Path::new(".").join(directory),
+        variables: values.arguments.clone(),
     })
 }
 

@@ -100,7 +100,7 @@ pub fn message(line: &str) {
     message_lines(&escape::line(line));
 }
 
-fn message_lines(escaped: &str) {
+pub fn message_lines(escaped: &str) {
     let columns = columns_of(&std::io::stderr());
     print_message(&styled(escaped, columns, paint::err));
 }

@@ -63,7 +63,7 @@ pub(super) const RULES: &[Rule] = &[
                 || given.has("cluster")
                 || !given.values("patterns").iter().any(|name| *name == APP)
         },
-        options: These(&["since"]),
+        options: These(&["since old-var"]),
         why: "here: it is for `run app` on new clusters",
     },
     Rule {

@@ -55,7 +55,7 @@ const WITHOUT_RULE: &[(&str, &str)] = &[
     ),
     (
         "job test",
-        "new-version since skip-job request request-header request-expect check aim",
+        "new-version since old-var skip-job request request-header request-expect check aim",
     ),
     (
         "job test",

@@ -144,7 +144,7 @@ async fn ask_nomad(
     };
     for text in &args.nomad_binary {
         let (arch, path) = parse_binary(text).map_err(Failure::input)?;
-        if !path.is_file() {
+        if arch.is_none() && !path.is_file() {
             let problem = format!("`--nomad-binary {text}`: no such file");
             return Err(Failure::input_line(&problem));
         }

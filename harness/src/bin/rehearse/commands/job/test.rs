@@ -23,6 +23,7 @@ use crate::options::cluster::ClusterArgs;
 use crate::options::engines::{self, TargetArgs};
 use crate::options::job_variables::JobVariableArgs;
 use crate::options::jobs::WatchArgs;
+use crate::print::output;
 use crate::print::terminal::{self, StepArgs, TerminalPrinter};
 use crate::{app, signals};
 
@@ -78,8 +79,13 @@ pub async fn run(args: JobTestArgs, context: &Context) -> Result<ExitCode, Failu
     let _lock = runs::prepare_folder(&args.report)?;
     // The other scenarios depend on the jobs, which may be invalid.
     LastResults::begin_runs(&args.report, [JOB_START]).map_err(Failure::environment)?;
-    let (mut watched, mut supporting_jobs, selection) =
-        args.watched.read_for_test(&args.variables, context)?;
+    let described = args
+        .cluster
+        .request(engines::runtime(args.target.target)?)?;
+    let read = args
+        .watched
+        .read_for_test(&args.variables, &described, context);
+    let (mut watched, mut supporting_jobs, selection) = read.await?;
     let scenarios = selection.scenarios(&selection.parse()?, &[])?;
     watched.changes_templates = true;
     app::show_changes(&watched);
@@ -100,16 +106,16 @@ pub async fn run(args: JobTestArgs, context: &Context) -> Result<ExitCode, Failu
     read_for_new_cluster(&all, &request, &context.host()).await?;
     let mut secrets = nomad_harness::job_test::add_job_secrets(context.secrets(), Some(&watched));
     supporting_jobs.add_secrets(&mut secrets);
-    let mut jobs = watched.outcomes(context.criteria());
     let version = request.engine.version.clone().unwrap_or(NEWEST);
+    watched.set_aside_rejected(&version);
+    let mut jobs = watched.outcomes(context.criteria());
     watched.add_skipped_jobs(&version, &secrets, &mut jobs);
-    if needs_no_run {
+    for error in watched.add_rejected_files(&version, &secrets, &mut jobs) {
+        output::message_lines(&escape::lines(&error));
+    }
+    if watched.are_all_rejected() {
         let reporter = Reporter::for_jobs(jobs, &args.report, &[], secrets, terminal);
         return terminal::finish(reporter, Ok(Vec::new()), context);
-    }
-    if let Err(failure) = watched.check_files(&version, &secrets, &mut jobs) {
-        let reporter = Reporter::for_jobs(jobs, &args.report, &[], secrets, terminal);
-        return terminal::finish(reporter, Err(failure), context);
     }
     watched.check_for(&request)?;
     watched.files.add_companions(&mut request);

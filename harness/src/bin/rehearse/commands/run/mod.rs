@@ -152,7 +152,7 @@ pub async fn run(mut args: RunArgs, context: &Context) -> Result<ExitCode, Failu
     let mut scenarios = read_scenarios(&mut args, &scripts, context)?;
     check_combination(&args, live)?;
     check_commands(&args, &scenarios)?;
-    let mut jobs_under_test = read_jobs(&args, &mut scenarios, live, context)?;
+    let mut jobs_under_test = read_jobs(&args, &mut scenarios, live, context).await?;
     let selected = scenarios.iter().map(|(_, scenario)| scenario);
     context.invocation.with_scenarios(selected).check()?;
     let first_seed = args.seed.unwrap_or_else(runs::random_seed);
@@ -235,7 +235,7 @@ fn announce_all(scenarios: usize, has_jobs: bool) {
     }
 }
 
-fn read_jobs(
+async fn read_jobs(
     args: &RunArgs,
     scenarios: &mut Vec<(String, Scenario)>,
     live: bool,
@@ -255,6 +255,12 @@ fn read_jobs(
         }
         return Ok(None);
     };
+    if mode.is_app() && !exists && args.watched.has_since() {
+        let request = args.cluster.request(engines::runtime(args.target)?)?;
+        args.watched
+            .compare(&mut jobs_under_test, None, &request, context)
+            .await?;
+    }
     // This writes variables, which must not stay on a cluster of the user.
     jobs_under_test.changes_templates = !exists && has(JOB_TEMPLATE);
     add_client_upgrade(scenarios);
