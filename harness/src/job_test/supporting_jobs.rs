@@ -22,8 +22,11 @@ use serde_json::json;
 use super::JobsUnderTest;
 use super::tree_copy::resolved;
 use crate::deploy::launch::{JobCluster, JobInputs};
-use crate::deploy::{FittedUserJob, JobsToStart, UserJob, UserJobFiles, VariableRecipients};
+use crate::deploy::{
+    FittedUserJob, JobsToStart, UserJob, UserJobFiles, VariableRecipients, read_for_new_cluster,
+};
 use crate::failure::Failure;
+use crate::host::CallingProgram;
 
 /// Nomad's default `healthy_deadline`.
 const STARTS_WITHIN: Duration = Duration::from_mins(5);
@@ -55,9 +58,10 @@ impl SupportingJobBlock {
         Ok(job)
     }
 
-    /// Refuses a job that cannot support others. Nomad has read it by now, unless the agents are simulated.
     fn check_job(&self, job: &UserJob) -> Result<(), Failure> {
-        if job.file.has_syntax_error
+        if let Some(reading) = job.by_nomad() {
+            job.check(&reading.version)?;
+        } else if job.file.has_syntax_error
             && let Err(errors) = job.file.parsed()
         {
             let text = Some(job.source.text.as_str());
@@ -124,6 +128,22 @@ impl SupportingJobs {
         })
     }
 
+    /// Refuses the jobs that cannot support others, even if no cluster will start. Nomad is needed only for those that
+    /// our parser does not understand.
+    pub async fn check_jobs(
+        &self,
+        request: &ClusterRequest,
+        host: &CallingProgram<'_>,
+    ) -> Result<(), Failure> {
+        let mut doubtful = self.all();
+        doubtful.retain(|job| !job.file.is_understood());
+        read_for_new_cluster(&doubtful, request, host).await?;
+        for (block, job) in self.blocks.iter().zip(self.all()) {
+            block.check_job(job)?;
+        }
+        Ok(())
+    }
+
     pub fn is_empty(&self) -> bool {
         self.blocks.is_empty()
     }
@@ -148,9 +168,6 @@ impl SupportingJobs {
         }
         self.to_start.files.add_companions(request);
         self.to_start.files.check_for(request, &[])?;
-        for (block, job) in self.blocks.iter().zip(&self.to_start.files.jobs) {
-            block.check_job(job)?;
-        }
         // They never run in production.
         self.to_start.files.given.production.original = None;
         Ok(())

@@ -186,6 +186,7 @@ impl WatchArgs {
         let blocks = context.settings.supporting_jobs.clone();
         let supporting_jobs = SupportingJobs::read(blocks, &watched.files.given)?;
         watched.rely_on(&supporting_jobs)?;
+        Box::pin(supporting_jobs.check_jobs(request, &context.host())).await?;
         self.compare(&mut watched, Some(variables), request, context)
             .await?;
         Ok((watched, supporting_jobs, selection))
