@@ -57,7 +57,7 @@ pub enum RunFindingKind {
     Substitute,
     /// Why it is not known whether a job's programs work, although nothing has failed, e.g. a stand-in.
     Unproven,
-    /// A job that has not passed was down, and has not only lost requests or data.
+    /// Only in stored reports: a job that had not passed was down, and had not only lost requests or data.
     Down,
     /// Only in stored reports: a job had not passed before the change of `--since` either.
     NoWorse,

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use crate::accept::ConcernKind;
-use crate::failure_kind::StepFailureKind;
 use crate::job::{JobStages, OldVersionUse};
 
 /// What the next runs must know about a job. It is neither stored nor printed.
@@ -23,23 +22,20 @@ pub struct ObservedJob {
     pub(crate) has_old_version_crashed: bool,
 }
 
-/// A way in which a job fails. It is the same for the same mistake in two versions.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+/// A way in which a job fails. It decides which entry of `--accept` names the failure.
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum JobSymptom {
-    /// The [`signature`] of an error of its file, or of one with which a task has stopped.
-    Error(String),
-    /// What has happened to a group.
-    Incident(String, RequestFailureCause),
+    /// It was not registered, because it has a mistake or cannot be tested here.
+    NotRegistered,
+    Incident(RequestFailureCause),
     /// More requests have failed than the scenario allows, for no known reason.
     Requests(ConcernKind),
-    /// The instances of a group do not become healthy.
-    Unready(String, StepFailureKind),
+    /// The instances of this group do not become healthy.
+    Unready(String),
     Unplaced,
     FailedDeployment,
-    /// In a group.
-    FailedReload(String),
-    /// Of a group.
-    LostData(String),
+    FailedReload,
+    LostData,
     /// A step has waited for it in vain.
     Wait,
     /// Its rollout has broken a promise, for no known reason.
@@ -61,30 +57,4 @@ pub(crate) enum RequestFailureCause {
     Start,
     /// A stop after a `shutdown_delay`.
     DelayedStop,
-}
-
-/// Removes from a message what differs each time: times, IDs, addresses, and file names with line numbers.
-pub(crate) fn signature(message: &str) -> String {
-    let varying = regex::regex!(r"[\w./:~^@-]+\.\w+:\d+|[\w-]*\d[\w-]*");
-    varying.replace_all(message, "#").into_owned()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::signature;
-
-    #[test]
-    fn only_the_same_error_has_the_same_signature() {
-        let old = signature(
-            "2027/01/02 09:59:59 7#7: no key in /a/1f2e-beef/x (origin/main:jobs/a.hcl:3)",
-        );
-        assert_eq!(
-            old,
-            signature("2027/01/02 10:00:01 12#12: no key in /a/abcd-09c1/x (jobs/a.hcl:14)")
-        );
-        assert_ne!(
-            old,
-            signature("2027/01/02 09:59:59 7#7: no file in /a/1f2e-beef/x (jobs/a.hcl:3)")
-        );
-    }
 }

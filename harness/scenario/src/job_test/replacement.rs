@@ -150,6 +150,12 @@ impl<'a> Replacement<'a> {
             }
             Step::Submit(Submit { to: None, .. }) if submits(step, SAMPLE_JOB) => self.register(),
             Step::Submit(Submit { name, to: None, .. }) if name == SAMPLE_JOB_V2 => self.update(),
+            // It only measures the old version.
+            Step::Hold(_)
+                if !self.is_updated && self.jobs.iter().any(|job| job.old_version.is_some()) =>
+            {
+                Vec::new()
+            }
             Step::Expect(expect) if expect.waits() => self.expect(&expect.that, expect),
             Step::Expect(expect) => self
                 .conditions(&expect.that)

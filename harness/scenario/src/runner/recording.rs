@@ -43,7 +43,7 @@ impl RunRecording {
         let steps = self.steps.clone().despite(self.obstacle.clone());
         let mut steps = steps.after_accepted(accepted.rest);
         findings.extend(accepted.findings);
-        findings.extend(diagnosis::states(&self.seen, &diagnoses));
+        findings.extend(diagnosis::unfinished(&self.seen, &diagnoses));
 
         let mut untested = diagnosis::take_untested(&self.seen, &mut diagnoses);
         let judges_each = !self.seen.dropped.is_empty();

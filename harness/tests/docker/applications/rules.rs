@@ -103,10 +103,8 @@ pub(super) fn each_rule_speaks_for_its_own_cases_and_no_others() {
         for mode in ["scenario", "app"] {
             recording["seen"]["mode"] = mode.into();
             for finding in findings(&recording, HostProblems::calm()).2 {
-                let is_diagnosis = !matches!(
-                    finding.kind,
-                    RunFindingKind::Seen | RunFindingKind::Output | RunFindingKind::Down
-                );
+                let is_diagnosis =
+                    !matches!(finding.kind, RunFindingKind::Seen | RunFindingKind::Output);
                 let Some(job) = finding.jobs().next().filter(|_| is_diagnosis) else {
                     continue;
                 };

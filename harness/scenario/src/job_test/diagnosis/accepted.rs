@@ -33,9 +33,9 @@ pub(crate) struct AcceptedFailures {
 impl Diagnosis {
     fn concern(&self) -> Option<ConcernKind> {
         Some(match self.symptom.as_ref()? {
-            JobSymptom::Error(_) if self.fails() => ConcernKind::Invalid,
-            JobSymptom::Error(_) => ConcernKind::NotStarted,
-            JobSymptom::Incident(_, cause) => match cause {
+            JobSymptom::NotRegistered if self.fails() => ConcernKind::Invalid,
+            JobSymptom::NotRegistered => ConcernKind::NotStarted,
+            JobSymptom::Incident(cause) => match cause {
                 RequestFailureCause::Crash => ConcernKind::Crash,
                 RequestFailureCause::Outage => ConcernKind::Outage,
                 RequestFailureCause::WrongAnswer(_) => ConcernKind::WrongResponse,
@@ -46,12 +46,12 @@ impl Diagnosis {
                 | RequestFailureCause::DelayedStop => ConcernKind::LostRequests,
             },
             JobSymptom::Requests(kind) => *kind,
-            JobSymptom::Unready(..) | JobSymptom::FailedDeployment | JobSymptom::Wait => {
+            JobSymptom::Unready(_) | JobSymptom::FailedDeployment | JobSymptom::Wait => {
                 ConcernKind::Unhealthy
             }
             JobSymptom::Unplaced => ConcernKind::Unplaced,
-            JobSymptom::FailedReload(_) => ConcernKind::FailedReload,
-            JobSymptom::LostData(_) => ConcernKind::LostData,
+            JobSymptom::FailedReload => ConcernKind::FailedReload,
+            JobSymptom::LostData => ConcernKind::LostData,
             JobSymptom::Workload => return None,
         })
     }

@@ -188,7 +188,7 @@ pub(super) fn lost(seen: &RunObservations, group: &Group<'_>) -> Option<Diagnosi
         finding
     };
     let lost = Diagnosis::new(&group.job.id, finding, fails);
-    Some(lost.showing(JobSymptom::LostData(group.name.to_owned())))
+    Some(lost.showing(JobSymptom::LostData))
 }
 
 fn lost_with_container(instance: &Instance<'_>) -> Option<(RunFinding, bool)> {

@@ -33,11 +33,11 @@ pub(crate) use self::accepted::{AfterAccepted, OTHERS_UNTESTED, take_accepted};
 pub(crate) use self::failure_watcher::FailureWatcher;
 use self::history::History;
 pub(crate) use self::observe::{RunObservations, observe};
-pub(crate) use self::untested::{blocked_for_scenario, states, suspects, take_untested};
+pub(crate) use self::untested::{blocked_for_scenario, suspects, take_untested, unfinished};
 use crate::failure_kind::StepFailureKind;
 use crate::job::adapt::json::{list, text};
 use crate::job::adapt::{JobSettingPath, NETWORK_TASK};
-use crate::job::observed::{JobSymptom, RequestFailureCause, signature};
+use crate::job::observed::{JobSymptom, RequestFailureCause};
 use crate::job::{GroupSetting, ScenarioJob, UserJobVersion};
 use crate::report::allocations::ReportedAllocation;
 use crate::workload::ServiceLoadResult;
@@ -93,7 +93,7 @@ impl Diagnosis {
     pub(crate) fn is_certain_cause(&self) -> bool {
         let is_crash = matches!(
             self.symptom,
-            Some(JobSymptom::Incident(_, RequestFailureCause::Crash))
+            Some(JobSymptom::Incident(RequestFailureCause::Crash))
         );
         is_crash || self.kind == StepFailureKind::CannotRun
     }
@@ -333,8 +333,7 @@ pub(crate) fn diagnose(seen: &RunObservations) -> Vec<Diagnosis> {
     let mut findings = Vec::new();
     for mistake in &seen.mistakes {
         for job in mistake.jobs() {
-            let symptom = JobSymptom::Error(signature(&mistake.text));
-            findings.push(Diagnosis::note(job, mistake.clone()).showing(symptom));
+            findings.push(Diagnosis::note(job, mistake.clone()).showing(JobSymptom::NotRegistered));
         }
     }
     findings.extend(causes);
@@ -353,8 +352,8 @@ pub(crate) fn diagnose(seen: &RunObservations) -> Vec<Diagnosis> {
     findings.extend(lost);
     for group in &groups {
         if let Some(why) = crashes::failed_reload(group) {
-            let symptom = JobSymptom::FailedReload(group.name.to_owned());
-            findings.push(Diagnosis::new(&group.job.id, why, true).showing(symptom));
+            findings
+                .push(Diagnosis::new(&group.job.id, why, true).showing(JobSymptom::FailedReload));
         }
         findings.extend(crashes::killed_at_timeout(seen, group));
         findings.extend(crashes::unfinished_poststart(seen, group));

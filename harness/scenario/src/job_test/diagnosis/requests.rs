@@ -310,7 +310,7 @@ pub(super) fn explain<'i>(
         Diagnosis {
             details: first.details,
             kind: first.cause.kind(),
-            symptom: Some(JobSymptom::Incident(first.group.1.clone(), first.cause)),
+            symptom: Some(JobSymptom::Incident(first.cause)),
             ..Diagnosis::new(&first.group.0, finding, total.weight == Weight::Fails)
         }
     });

@@ -25,7 +25,7 @@ pub(super) fn of_job(
     for group in &groups {
         let is_unready = symptoms
             .iter()
-            .any(|symptom| matches!(symptom, JobSymptom::Unready(name, _) if name == group.name));
+            .any(|symptom| matches!(symptom, JobSymptom::Unready(name) if name == group.name));
         let newest = group.iter().map(|alloc| alloc.version).max();
         for alloc in group.iter().filter(|alloc| Some(alloc.version) == newest) {
             add_instance(&mut stages, &Instance { seen, group, alloc }, is_unready);
@@ -36,7 +36,7 @@ pub(super) fn of_job(
         stage: TaskStage::Accepted,
         has_stopped: symptoms
             .iter()
-            .any(|symptom| matches!(symptom, JobSymptom::Unplaced | JobSymptom::Error(_))),
+            .any(|symptom| matches!(symptom, JobSymptom::Unplaced | JobSymptom::NotRegistered)),
     };
     for written in job.first.groups().iter().filter(|group| count(group) > 0) {
         let name = text(written, "Name");

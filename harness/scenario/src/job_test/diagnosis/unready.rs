@@ -55,7 +55,7 @@ pub(super) fn explain(seen: &RunObservations, group: &Group<'_>) -> Option<Diagn
     Some(Diagnosis {
         kind,
         details: instance.details(kind.load_can_explain()),
-        symptom: Some(JobSymptom::Unready(group.name.to_owned(), kind)),
+        symptom: Some(JobSymptom::Unready(group.name.to_owned())),
         ..Diagnosis::new(&group.job.id, finding, true)
     })
 }

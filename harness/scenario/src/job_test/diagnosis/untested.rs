@@ -288,8 +288,8 @@ fn has_never_worked(seen: &RunObservations, group: &Group<'_>, alloc: &ReportedA
         || crashes::has_ended_by_itself(alloc)
 }
 
-/// Returns what the table of `app` must know about each job, besides the cause of its failure.
-pub(crate) fn states(seen: &RunObservations, diagnoses: &[Diagnosis]) -> Vec<RunFinding> {
+/// Returns why jobs of `app` that have not failed are not proven either.
+pub(crate) fn unfinished(seen: &RunObservations, diagnoses: &[Diagnosis]) -> Vec<RunFinding> {
     let mut findings = Vec::new();
     for job in seen.jobs.iter().filter(|_| seen.mode.is_app()) {
         let id = &job.id;
@@ -297,12 +297,8 @@ pub(crate) fn states(seen: &RunObservations, diagnoses: &[Diagnosis]) -> Vec<Run
         let has_failed = diagnoses
             .iter()
             .any(|found| found.fails() && found.finding.is_about(id));
-        if has_failed {
-            let mut lives = own.iter().flat_map(|alloc| alloc.lives());
-            if seen.has_waited_for(id) || lives.any(|life| life.has_crashed) {
-                findings.push(RunFindingKind::Down.listing(std::slice::from_ref(id)));
-            }
-        } else if !seen.were_running
+        if !has_failed
+            && !seen.were_running
             && !seen.has_failed_for(id)
             && let Some(why) = why_unproven(job, &own)
         {

@@ -160,7 +160,9 @@ impl Trial {
                 Some(_) if run.verdict == Verdict::Failed => Evidence::Fails,
                 Some(_) => Evidence::Inconclusive,
             };
-            trial.has_started = trial.evidence == Evidence::Fails && !trial.is_down();
+            // It may only have lost requests or data.
+            trial.has_started =
+                trial.evidence == Evidence::Fails && !is_start && trial.stop.is_none();
         }
         Some(trial)
     }
@@ -204,11 +206,5 @@ impl Trial {
     /// Returns whether it has not passed the run that starts it.
     pub(super) fn has_failed_to_start(&self) -> bool {
         self.evidence >= Evidence::Abandoned && self.runs.iter().any(|run| run.starts_jobs())
-    }
-
-    /// Returns whether it has stopped, and has not only lost requests or data.
-    fn is_down(&self) -> bool {
-        let only_starts = self.runs.iter().all(|run| run.scenario == JOB_START);
-        self.has_failed() && (only_starts || self.all(RunFindingKind::Down).next().is_some())
     }
 }
