@@ -98,6 +98,43 @@ impl RunningJobs {
         }
     }
 
+    /// Returns the jobs that a run has left broken, if the others can go on without them.
+    fn jobs_to_drop(
+        &self,
+        part: &RunPurpose,
+        scenario: &Scenario,
+        report: &Report,
+    ) -> Option<Vec<String>> {
+        let mut failed = report.jobs();
+        failed.retain(|job| !report.has_passed(job));
+        let failed = Vec::from_iter(failed.into_iter().map(str::to_owned));
+        if *part == RunPurpose::Start {
+            return Some(failed);
+        }
+
+        let has_recovered = report.steps.iter().all(|step| {
+            step.verdict == Verdict::Passed
+                || matches!(
+                    scenario.steps.get(step.number - 1),
+                    Some(Step::StopAll(_) | Step::Measure(_))
+                )
+        });
+        let is_rollout = matches!(part, RunPurpose::Rollout(_));
+        let mut jobs = self.scenario_jobs.jobs.iter();
+        let has_bad_version =
+            is_rollout && jobs.any(|job| job.has_next() && failed.contains(&job.id));
+        if has_recovered && !has_bad_version {
+            return Some(Vec::new());
+        }
+
+        let mut needed = self.scenario_jobs.jobs.iter().flat_map(|job| &job.needs);
+        let are_apart = is_rollout
+            && failed.len() < report.jobs().len()
+            && !self.scenario_jobs.has_tests()
+            && !needed.any(|job| failed.contains(job));
+        are_apart.then_some(failed)
+    }
+
     /// Makes the jobs ready for the next run. Returns `None` if that needs a new cluster.
     pub(crate) async fn after(
         mut self,
@@ -106,24 +143,8 @@ impl RunningJobs {
         report: &Report,
         target: &dyn Target,
     ) -> Option<Self> {
-        let has_recovered = report.steps.iter().all(|step| {
-            step.verdict == Verdict::Passed
-                || matches!(
-                    scenario.steps.get(step.number - 1),
-                    Some(Step::StopAll(_) | Step::Measure(_))
-                )
-        });
-        let has_bad_version = self.scenario_jobs.jobs.iter().any(|job| {
-            job.has_next()
-                && !report.has_passed(&job.id)
-                && matches!(part, RunPurpose::Rollout(jobs) if jobs.contains(&job.id))
-        });
-        if !has_recovered && *part != RunPurpose::Start
-            || report.steps.is_empty()
-            || has_bad_version
-            || !report.cluster_fit
-            || *part == RunPurpose::Failover
-        {
+        let failed = self.jobs_to_drop(part, scenario, report)?;
+        if report.steps.is_empty() || !report.cluster_fit || *part == RunPurpose::Failover {
             return None;
         }
         // A run that has started the jobs itself has not seen them before its fault.
@@ -141,7 +162,7 @@ impl RunningJobs {
                 job.ends_at_first_crash &= !observed.has_crashed;
                 job.worked_with.clone_from(&observed.substitutes);
             }
-            if *part == RunPurpose::Start && !report.has_passed(id) {
+            if failed.contains(id) {
                 // It would keep crashing, and hold up drains. It may never have been registered.
                 let _absent = agents
                     .ask(|api| async move { api.stop_job(id, false).await })
@@ -152,7 +173,7 @@ impl RunningJobs {
         }
         self.scenario_jobs
             .jobs
-            .retain(|job| *part != RunPurpose::Start || report.has_passed(&job.id));
+            .retain(|job| !failed.contains(&job.id));
         for job in self
             .scenario_jobs
             .jobs

@@ -476,6 +476,12 @@ async fn aim(
                 .jobs()
                 .all(|job| run.batch.iter().any(|own| own == job))
     });
+    if !run
+        .part
+        .retain(|id| scenario_jobs.jobs.iter().any(|job| job.id == *id))
+    {
+        return false;
+    }
     let rolled_out = lock(queue).rolled_out(run).clone();
     let waiting = lock(queue).waiting_for(run);
     let is_needed = match &mut run.part {

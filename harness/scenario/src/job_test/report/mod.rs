@@ -24,7 +24,7 @@ use crate::report::text::{accepted_entries, total_line};
 use crate::report::{JobTableHtml, Report, Verdict, assumptions, distinct};
 
 const HEAD: [&str; 4] = ["job", "result", "runs", "details"];
-/// How many remarks, and how many details of each kind, the result of a pull request shows without `--verbose`.
+/// How many details of each kind the result of a pull request shows without `--verbose`.
 const BRIEF_MAX: usize = 2;
 
 /// The result of `rehearse job test` or `rehearse run app`: one row for each job, with assumptions and remarks.
@@ -34,6 +34,8 @@ pub struct JobTestTable<'r> {
     /// The worst first.
     rows: Vec<&'r JobOutcome>,
     assumptions: Vec<&'r RunFinding>,
+    /// The findings that the user has accepted.
+    accepted: Vec<String>,
     /// All else that the user should read.
     remarks: Vec<String>,
 }
@@ -48,6 +50,7 @@ impl<'r> JobTestTable<'r> {
         rows.sort_by_key(|row| (std::cmp::Reverse(row.result()), &row.job));
         let reports = Vec::from_iter(reports.iter().filter(|run| !run.not_run));
         let mut shown = Vec::from_iter(rows.iter().filter_map(|row| row.reason()));
+        let mut accepted_texts = Vec::new();
         let mut remarks = Vec::new();
         for run in &reports {
             if let Some(reason) = &run.reason
@@ -64,10 +67,8 @@ impl<'r> JobTestTable<'r> {
         ];
         let mut findings = kinds.map(|kind| distinct(kind, reports.clone())).concat();
         findings.splice(0..0, accepted(outcomes, &reports));
-        // A short result shows only the first remarks, and a mistake matters more than an assumption.
-        findings.sort_by_key(|finding| {
-            finding.kind != RunFindingKind::Accepted && assumptions::topic(finding).is_some()
-        });
+        // A mistake matters more than an assumption.
+        findings.sort_by_key(|finding| assumptions::topic(finding).is_some());
         for finding in findings {
             // Each run finds the same mistake in another instance.
             let is_same = |other: &&RunFinding| {
@@ -77,7 +78,12 @@ impl<'r> JobTestTable<'r> {
             };
             if !shown.iter().any(is_same) {
                 shown.push(finding);
-                remarks.push(finding.to_string());
+                match finding.kind {
+                    RunFindingKind::Accepted | RunFindingKind::Abandoned => {
+                        accepted_texts.push(finding.to_string())
+                    }
+                    _ => remarks.push(finding.to_string()),
+                }
             }
         }
         remarks.dedup();
@@ -86,6 +92,7 @@ impl<'r> JobTestTable<'r> {
             reports,
             outcomes,
             rows,
+            accepted: accepted_texts,
             remarks,
         })
     }
@@ -259,7 +266,7 @@ impl<'r> JobTestTable<'r> {
         is_verbose: bool,
         table: fn(&[&str], &[Vec<String>]) -> String,
     ) -> String {
-        // A pull request gets what is new. Its new assumptions are among the warnings.
+        // A pull request gets what is new. Its new assumptions are among the warnings, and the rows name the entries.
         let is_brief = !is_verbose && self.outcomes.is_about_change;
         let shown_max = if is_brief { BRIEF_MAX } else { usize::MAX };
 
@@ -276,10 +283,12 @@ impl<'r> JobTestTable<'r> {
                 lines.extend(row.lines_below(shown_max));
             }
         }
-        lines.extend(self.remarks.iter().take(shown_max).cloned());
+        if !is_brief {
+            lines.extend_from_slice(&self.accepted);
+        }
+        lines.extend_from_slice(&self.remarks);
         if is_brief {
-            let remarks = self.remarks.len().saturating_sub(shown_max);
-            lines.extend(left_to_verbose(remarks, assumed.len()));
+            lines.extend(left_to_verbose(self.accepted.len(), assumed.len()));
         } else {
             lines.extend(assumptions::lines(&assumed));
         }
@@ -398,7 +407,12 @@ impl<'r> JobTestTable<'r> {
             let introduction = escaped_with_code(baseline::INTRODUCTION);
             html += &format!("<p>{introduction}</p>\n{}", preformatted(&block));
         }
-        let remarks = list(self.tested().iter().chain(&self.remarks));
+        let remarks = list(
+            self.tested()
+                .iter()
+                .chain(&self.accepted)
+                .chain(&self.remarks),
+        );
         html += &tables::section("Remarks", &remarks);
         html += &tables::section("Assumptions", &assumed);
         html + &tables::section("Other runs", &others)
@@ -418,8 +432,8 @@ fn accepted<'r>(outcomes: &'r JobOutcomes, reports: &[&'r Report]) -> Vec<&'r Ru
     all
 }
 
-fn left_to_verbose(remarks: usize, assumptions: usize) -> Option<String> {
-    let counts = [(remarks, "more remark"), (assumptions, "assumption")];
+fn left_to_verbose(accepted: usize, assumptions: usize) -> Option<String> {
+    let counts = [(accepted, "accepted finding"), (assumptions, "assumption")];
     let present = counts.into_iter().filter(|(count, _)| *count > 0);
     let parts = Vec::from_iter(present.map(|(count, noun)| counted(count, noun)));
     (!parts.is_empty()).then(|| format!("not shown: {} (add `--verbose`)", parts.join(" and ")))
