@@ -38,18 +38,12 @@ pub(super) fn deploy<'c>(
     })
 }
 
-async fn run(
-    cluster: &Cluster,
-    job: Job,
-    replaces: Option<&JobName>,
-) -> Result<Deployment, Failure> {
-    let mut jobs = JobsToStart {
-        files: read_all(std::slice::from_ref(&job))?,
-        within: job.timeout,
-    };
-    jobs.files.given.production.deployed = cluster.changes().jobs.clone();
+/// Lets the cluster's Nomad read a job, and refuses it if that does.
+async fn read_for(cluster: &Cluster, job: &Job) -> Result<JobsToStart, Failure> {
+    let mut files = read_all(std::slice::from_ref(job))?;
+    files.given.production.deployed = cluster.changes().jobs.clone();
     let setup = cluster.setup();
-    let (all, engine) = (jobs.files.all(), &setup.request.engine);
+    let (all, engine) = (files.all(), &setup.request.engine);
     Box::pin(read_for_cluster(
         &all,
         cluster.inner(),
@@ -57,7 +51,19 @@ async fn run(
         &setup.environment,
     ))
     .await?;
-    jobs.files.check_for(&setup.request, &[])?;
+    files.check_for(&setup.request, &[])?;
+    Ok(JobsToStart {
+        files,
+        within: job.timeout,
+    })
+}
+
+async fn run(
+    cluster: &Cluster,
+    job: Job,
+    replaces: Option<&JobName>,
+) -> Result<Deployment, Failure> {
+    let jobs = read_for(cluster, &job).await?;
     let [file] = &jobs.files.jobs[..] else {
         return Err(Failure::input(format!(
             "`{}` has several jobs, and `deploy` takes one",

@@ -395,15 +395,8 @@ impl JobsUnderTest {
             Some(since) => {
                 old_versions.put_first(since, &mut first, others, &self.files.given, criteria)
             }
-            None => others.into_iter().collect::<Result<_, _>>()?,
+            None => given_next_versions(&first, others, cluster.record().spec.pull)?,
         };
-        for new in next.iter_mut().filter(|_| self.since.is_none()) {
-            if cluster.record().spec.pull == Pull::Never
-                && let Some(old) = first.iter().find(|old| old.fitted.id() == new.fitted.id())
-            {
-                new.check_image_after(&old.fitted);
-            }
-        }
         let is_history = |job: &FittedUserJob| {
             self.since.is_some() && next.iter().any(|new| new.fitted.id() == job.fitted.id())
         };
@@ -496,6 +489,23 @@ impl JobsUnderTest {
         }
         Ok(jobs)
     }
+}
+
+/// Returns the versions of `--new-version`.
+fn given_next_versions(
+    first: &[FittedUserJob],
+    next: Vec<Result<FittedUserJob, Failure>>,
+    pull: Pull,
+) -> Result<Vec<FittedUserJob>, Failure> {
+    let mut next = next.into_iter().collect::<Result<Vec<_>, _>>()?;
+    for new in &mut next {
+        if pull == Pull::Never
+            && let Some(old) = first.iter().find(|old| old.fitted.id() == new.fitted.id())
+        {
+            new.check_image_after(&old.fitted);
+        }
+    }
+    Ok(next)
 }
 
 /// Returns a doubt for each job that needs a Consul or Vault which this cluster's tasks cannot use, also through others.

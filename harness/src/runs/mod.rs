@@ -10,6 +10,7 @@ mod from;
 mod history;
 pub(crate) mod ignored_settings;
 mod new_clusters;
+mod own_jobs;
 mod report_lock;
 mod reporter;
 mod selection;

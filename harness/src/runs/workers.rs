@@ -13,18 +13,16 @@ use rehearse_nomad::finding::RunFindingKind;
 use rehearse_nomad::target::{Capability, Target as _};
 use rehearse_scenario::job::JobTestMode;
 use rehearse_scenario::mutex::lock;
-use rehearse_scenario::report::Report;
 use rehearse_scenario::runner::{self, ClusterFate, ReportFolder, RunRequest};
 use rehearse_scenario::scenario::Scenario;
 use rehearse_scenario::step::Step;
 
 use super::cluster_slot::ClusterSlot;
 use super::history::History;
-use super::{NewClusters, Reporter, ScenarioRun, Size, ignored_settings, passed};
+use super::{NewClusters, Reporter, ScenarioRun, Size, ignored_settings, own_jobs, passed};
 use crate::failure::Failure;
 use crate::host::CallingProgram;
-use crate::job_test::batches::{self, Capacity};
-use crate::job_test::kept_jobs::{self, RunningJobs};
+use crate::job_test::kept_jobs::RunningJobs;
 use crate::job_test::{
     JobsUnderTest, PreparedRun, RunPurpose, RunQueue, SupportingJobs, stragglers,
 };
@@ -140,7 +138,7 @@ pub async fn run_all(
         ClusterSource::New { new, engine } => {
             new.fit_version(&runs, options.watched);
             let machine = engine.report().await?;
-            batches = batches_of_jobs(options, &machine, new.is_simulated())?;
+            batches = own_jobs::batches(options, &machine, new.is_simulated())?;
             let sizes = runs.iter().map(|run| options.clusters.size_for(run));
             let largest = sizes.map(|size| size.agents()).max();
             let most = max_clusters(&machine, largest.unwrap_or(0), new.is_simulated());
@@ -174,38 +172,6 @@ pub async fn run_all(
         left.extend(lock(&queue).left());
     }
     Ok(left)
-}
-
-/// Divides the jobs of `app`, unless the user's own tests may need any of them.
-fn batches_of_jobs(
-    options: &RunOptions<'_>,
-    machine: &EngineReport,
-    is_simulated: bool,
-) -> Result<Vec<Vec<String>>, Failure> {
-    let Some(jobs) = options
-        .watched
-        .filter(|jobs| jobs.mode.is_app() && !jobs.tests.has_tests())
-    else {
-        return Ok(Vec::new());
-    };
-
-    let capacity = Capacity {
-        memory: machine.memory >> 20,
-        processors: machine.processors,
-        is_simulated,
-    };
-    let mut profiles = jobs.profiles();
-    profiles.retain(|job| !jobs.rejected.contains(&job.id));
-    let batches = batches::divide(&profiles, capacity)?;
-    if batches.len() > 1 {
-        options.reporter.printer().progress(&format!(
-            "testing the jobs in {} batches: the engine's machine has {} CPUs and {} MiB of memory",
-            batches.len(),
-            capacity.processors,
-            capacity.memory
-        ));
-    }
-    Ok(batches)
 }
 
 /// Returns the next run with its number and the cluster that it needs. It prefers one that needs the current cluster.
@@ -327,11 +293,11 @@ async fn run_one(
         && run.scenario.exact_cluster().clients != Some(0)
         && !cluster.has_snapshot()
     {
-        jobs = Some(Box::pin(fit_jobs(options, jobs_under_test, cluster)).await?);
+        jobs = Some(Box::pin(own_jobs::fit(options, jobs_under_test, cluster)).await?);
     }
     let mut aimed = jobs.clone();
     if let Some(aimed) = aimed.as_mut().filter(|_| run.part != RunPurpose::Alone) {
-        if !Box::pin(aim(queue, &mut run, aimed, cluster)).await {
+        if !Box::pin(own_jobs::aim(queue, &mut run, aimed, cluster)).await {
             options.reporter.cancelled().insert(number);
             slot.jobs = jobs.filter(|_| shares_jobs);
             return Ok(false);
@@ -349,9 +315,7 @@ async fn run_one(
     {
         supporting_jobs.check_still_up(cluster).await?;
     }
-    if !report.old_versions_to_replace().is_empty() {
-        note_broken_old_versions(options.reporter, &report);
-        lock(queue).repeat_with_new_versions(number, run, &report);
+    if own_jobs::repeat_with_new_versions(options.reporter, queue, number, &run, &report) {
         if !report.cluster_fit {
             slot.remove().await?;
         }
@@ -376,16 +340,6 @@ async fn run_one(
         give_up_cluster(options, queue, slot).await?;
     }
     Ok(false)
-}
-
-fn note_broken_old_versions(reporter: &Reporter, report: &Report) {
-    for job in report.old_versions_to_replace() {
-        if !report.has_passed(job) {
-            reporter.message(&format!(
-                "note: the old version of `{job}` does not start, so the new one starts without it"
-            ));
-        }
-    }
 }
 
 async fn prepare_cluster(
@@ -436,82 +390,6 @@ async fn give_up_cluster(
         lock(queue).close();
     }
     slot.remove().await
-}
-
-/// Adapts the user's jobs to a cluster on which they do not run yet.
-async fn fit_jobs(
-    options: &RunOptions<'_>,
-    jobs_under_test: &JobsUnderTest,
-    cluster: &LocalCluster,
-) -> Result<RunningJobs, Failure> {
-    let progress = |line: &str| options.reporter.printer().progress(line);
-    let criteria = options.reporter.criteria();
-    let fitted = jobs_under_test
-        .application(cluster, &criteria, &progress)
-        .await;
-    for job in fitted.iter().flat_map(|fitted| &fitted.newly_invalid) {
-        options.reporter.outcomes().record_valid_old_version(job);
-    }
-    if options.reporter.mode() == JobTestMode::JobTest {
-        jobs_under_test
-            .add_rejections(&mut options.reporter.outcomes(), options.reporter.secrets());
-    }
-    let fitted = fitted?;
-    Ok(RunningJobs::new(fitted.scenario_jobs, fitted.findings))
-}
-
-/// Aims a run of `app` at its jobs. Returns whether there is anything to disturb.
-async fn aim(
-    queue: &SharedRunQueue,
-    run: &mut ScenarioRun,
-    jobs: &mut RunningJobs,
-    cluster: &LocalCluster,
-) -> bool {
-    let scenario_jobs = &mut jobs.scenario_jobs;
-    lock(queue).prepare_jobs(run, scenario_jobs);
-    // Those about the jobs of other batches belong to their runs.
-    jobs.findings.retain(|finding| {
-        run.batch.is_empty()
-            || finding
-                .jobs()
-                .all(|job| run.batch.iter().any(|own| own == job))
-    });
-    if !run
-        .part
-        .retain(|id| scenario_jobs.jobs.iter().any(|job| job.id == *id))
-    {
-        return false;
-    }
-    let rolled_out = lock(queue).rolled_out(run).clone();
-    let waiting = lock(queue).waiting_for(run);
-    let is_needed = match &mut run.part {
-        RunPurpose::NodeFault(aims) => {
-            kept_jobs::choose_node(scenario_jobs, aims, &waiting, cluster)
-                .await
-                .unwrap_or(true)
-        }
-        part @ RunPurpose::Templates(_) => part.retain(|id| {
-            scenario_jobs
-                .jobs
-                .iter()
-                .any(|job| job.id == *id && !job.template_changes.is_empty())
-        }),
-        RunPurpose::Stop(groups, aims) => {
-            aims.retain(|id| {
-                let mut jobs = scenario_jobs.jobs.iter();
-                jobs.any(|job| job.id == *id && !job.groups_to_stop(*groups).is_empty())
-            });
-            !aims.is_empty()
-        }
-        part @ RunPurpose::Restart(_) => part.retain(|id| {
-            let mut jobs = scenario_jobs.jobs.iter();
-            jobs.any(|job| job.id == *id && job.is_worth_restarting())
-        }),
-        _ => true,
-    };
-    run.part.apply(scenario_jobs, &rolled_out, cluster);
-    kept_jobs::note_lone_instances(scenario_jobs, cluster).await;
-    is_needed
 }
 
 /// Adds to a request what the command and the cluster decide.

@@ -71,6 +71,7 @@ const COMMAND_MAX: Duration = Duration::from_secs(240);
 /// Time limit for listing containers.
 const ENGINE_MAX: Duration = Duration::from_secs(10);
 
+#[expect(clippy::too_many_lines, reason = "one line for each file")]
 fn main() {
     needs::run([
         adopted::tests(),

@@ -233,7 +233,7 @@ impl ConfigChanges<'_> {
     /// Records that a setting was not tested, and what happens in its place.
     fn untested(&mut self, key: &str, what: &str) {
         let fact = Assumption::DockerOption(key.to_owned());
-        self.assume(key, fact, &format!("`{key}`: {what}"));
+        self.assume(key, fact, format!("`{key}`: {what}"));
     }
 }
 
