@@ -42,6 +42,7 @@ fn nomad_itself_decides_whether_a_file_is_accepted() {
     #[rustfmt::skip]
     let cases = [
         (r#"job web 'regex_replace("a{b", "\\Qa{\\E", "c")' >a.hcl"#, 0, "ok: a.hcl: job `web`"),
+        (r#"echo '{"job":{"web":{"task":{"t":{"driver":"raw_exec","config":{"command":"a"}}}}}}' >a.hcl"#, 0, "ok: a.hcl: job `web`"),
         (r"{ printf '# K\366ln\n'; job web 1; } >a.hcl", 0, "ok: a.hcl: job `web`"),
         (r#"job web "$(printf '"K\366ln"')" >a.hcl"#, 2, "line 8 is not UTF-8"),
         ("job web 1 'usre = 1' >a.hcl", 2, "a.hcl:10:1: unknown `usre` in `task`"),
