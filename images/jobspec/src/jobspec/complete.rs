@@ -4,6 +4,7 @@
 use hcl::Value;
 use hcl_edit::expr::{Expression, FuncCall};
 use hcl_edit::structure::Body;
+use hcl_edit::template::{Interpolation, StringTemplate};
 use hcl_edit::visit::{Visit, visit_block, visit_expr, visit_func_call};
 use hcl_edit::visit_mut::{VisitMut, visit_expr_mut};
 use rehearse_hcl::functions::reads_files;
@@ -63,7 +64,33 @@ fn visit_dynamic_blocks(finder: &mut FileCallFinder, body: &Body) {
 }
 
 fn literal(value: Value) -> Expression {
-    hcl::Expression::from(value).into()
+    let mut expression = hcl::Expression::from(value).into();
+    MarkerSplitter.visit_expr_mut(&mut expression);
+    expression
+}
+
+/// `hcl-edit` does not escape a `${` or `%{` that follows `$` or `%`, as in a shell script's `$${name}`. So such a text is
+/// written as a template of pieces, in which the marker comes first.
+struct MarkerSplitter;
+
+impl VisitMut for MarkerSplitter {
+    fn visit_expr_mut(&mut self, node: &mut Expression) {
+        let Some(text) = node.as_str() else {
+            return visit_expr_mut(self, node);
+        };
+        let windows = text.as_bytes().windows(3).enumerate();
+        let markers =
+            windows.filter(|(_, bytes)| matches!(bytes, [b'$' | b'%', b'$' | b'%', b'{']));
+        let mut cuts = vec![0];
+        cuts.extend(markers.map(|(index, _)| index + 1));
+        if cuts.len() > 1 {
+            cuts.push(text.len());
+            let pieces = cuts
+                .windows(2)
+                .map(|cut| Interpolation::new(&text[cut[0]..cut[1]]));
+            *node = StringTemplate::from_iter(pieces).into();
+        }
+    }
 }
 
 /// Sets the defaults. Returns whether there were any to set.
@@ -178,6 +205,20 @@ mod tests {
     use super::super::parse;
     use super::super::tests::{errors, with_parts};
     use super::*;
+
+    #[test]
+    fn a_file_keeps_what_looks_like_an_escaped_marker() {
+        let script = "echo $${HOME} 100%${UNIT} $$${x} %%{y} ${z}$";
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&file, script).unwrap();
+        let meta = format!("meta = {{\n a = file(\"{}\")\n }}", file.path().display());
+
+        let sent = complete(&with_parts(&meta, ""), &Values::default()).unwrap();
+
+        let job =
+            parse(&sent, &BTreeMap::new()).unwrap_or_else(|errors| panic!("{errors:#?}\n{sent}"));
+        assert_eq!(job.task_groups[0].meta.as_ref().unwrap()["a"], script);
+    }
 
     #[test]
     fn files_are_read_before_a_job_is_sent() {
