@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::inspect::Inspection;
 use super::{Group, RunObservations};
 use crate::job::adapt::json::{tasks, text};
-use crate::job::adapt::{JobSettingPath, JobSourceMap, NETWORK_TASK};
+use crate::job::adapt::{JobSettingPath, JobSourceMap, NETWORK_TASK, is_stand_in};
 use crate::report::allocations::{ReportedAllocation, ReportedTask};
 
 /// How many lines of a task's output a message has. The page has more.
@@ -89,7 +89,8 @@ impl<'s> Instance<'s> {
     /// Returns the last words of each task, without the last line of the one that the cause has `quoted`.
     pub(super) fn output(&self, quoted: Option<&str>) -> Vec<RunFinding> {
         let mut findings = Vec::new();
-        for task in self.tasks() {
+        // What a stand-in prints says nothing about the job.
+        for task in self.tasks().filter(|task| !is_stand_in(task.written)) {
             let before = cause::before_last_line(task.seen.output.as_deref().unwrap_or_default());
             let mut lines = Vec::from_iter(before.iter().map(|line| line.trim()));
             lines.extend(task.seen.last_line());
