@@ -7,6 +7,7 @@
 pub mod clock;
 pub mod config;
 pub mod constraint;
+pub mod driver_options;
 mod hcl1_tokens;
 pub mod jobspec;
 pub mod periodic;

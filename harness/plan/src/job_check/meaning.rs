@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use hcl_edit::Span as _;
 use hcl_edit::structure::{Block, Body};
 use rehearse_hcl::nearest;
+use rehearse_jobspec::driver_options::{DOCKER_NOT_SIMULATED, DOCKER_SIMULATED};
 use rehearse_jobspec::types::{Job, JobType};
 use rehearse_nomad::agent_config::{DOCKER_MODES, MODES_RESTRICTED};
 use rehearse_nomad::spelling::suggest;
@@ -172,6 +173,13 @@ const RAW_EXEC: &[&str] = &[
     "work_dir",
 ];
 
+/// Returns the option that was meant. No client would see the typo in a job that is only registered, or whose template
+/// waits. Other unknown names are left to the client, because a newer Nomad may have them.
+fn misspelled_docker_option(name: &str) -> Option<&'static str> {
+    let known = DOCKER_SIMULATED.iter().chain(DOCKER_NOT_SIMULATED).copied();
+    nearest(name, known.clone()).filter(|_| !known.clone().any(|known| known == name))
+}
+
 /// Checks the options of a driver, and whether the task says what to run. Servers do not check
 /// `config`, so mistakes appear only on the client. The names are from the drivers' own schemas. Those
 /// of `java` are checked when the task starts.
@@ -200,6 +208,12 @@ fn check_driver_options(task: &Block, driver: &str, log: &mut FindingLog<'_>) {
         if driver == "raw_exec" && !RAW_EXEC.contains(&name) {
             let hint = suggest(name, RAW_EXEC.iter().copied());
             log.task_fails(at, &format!("`raw_exec` has no option `{name}`{hint}"));
+        }
+        if driver == "docker"
+            && let Some(meant) = misspelled_docker_option(name)
+        {
+            let message = format!("`docker` has no option `{name}` (did you mean `{meant}`?)");
+            log.task_fails(at, &message);
         }
     }
     let has_required =

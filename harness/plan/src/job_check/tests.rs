@@ -59,6 +59,23 @@ fn misspelled_names_are_reported_with_their_place() {
 }
 
 #[test]
+fn only_a_misspelled_option_of_docker_is_reported() {
+    let messages = |option: &str| {
+        let text = PLAIN.replace("raw_exec", "docker");
+        let text = text.replace("command", &format!("{option} = \"host\"\n image"));
+        messages_of(&text, &CheckOptions::default()).join("\n")
+    };
+    let typo = messages("netwrok_mode");
+    let wanted = "`docker` has no option `netwrok_mode` (did you mean `network_mode`?)";
+    assert!(
+        typo.starts_with("error: ") && typo.contains(wanted),
+        "{typo}"
+    );
+    assert_eq!(messages("network_mode"), "");
+    assert_eq!(messages("of_a_newer_nomad"), "");
+}
+
+#[test]
 fn unsimulated_functions_are_notes_and_unknown_functions_are_errors() {
     let options = CheckOptions::default();
     let text = format!(

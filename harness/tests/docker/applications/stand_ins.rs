@@ -116,7 +116,7 @@ async fn nomad_itself_judges_the_keys_that_a_stand_in_replaces() {
         // The missing file is a substitute, but cannot explain an unknown key.
         (
             "key",
-            "workdir = \"/app\"\n volumes = [\"/etc/a.conf:/a.conf\"]",
+            "cwd = \"/app\"\n volumes = [\"/etc/a.conf:/a.conf\"]",
         ),
         ("variable", "args = [\"${NO_SUCH}\"]"),
         ("entrypoint", "entrypoint = \"/start.sh\""),

@@ -1,12 +1,12 @@
 //! Reads a job as clients send it: Go's JSON, with `null` for missing values and with fields that the
 //! simulator does not support. These are refused by name, never ignored.
 
+use rehearse_jobspec::driver_options::DOCKER_NOT_SIMULATED;
 use rehearse_jobspec::types::{Job, Task};
 use rehearse_jobspec::{jobspec, multierror, template};
 use serde_json::{Value, json};
 
 use super::reply::ApiError;
-use crate::drivers::docker;
 
 /// The types of jobs. If it is missing, the job is a service.
 const TYPES: &[&str] = &["", "service", "batch", "system", "sysbatch"];
@@ -120,7 +120,7 @@ fn task_not_simulated(task: &Task) -> Vec<String> {
     }
     let options = match task.driver.as_str() {
         "raw_exec" => rehearse_jobspec::RAW_EXEC_NOT_SIMULATED,
-        "docker" => docker::NOT_SIMULATED,
+        "docker" => DOCKER_NOT_SIMULATED,
         _ => &[],
     };
     let keys = task.config.iter().flat_map(serde_json::Map::keys);

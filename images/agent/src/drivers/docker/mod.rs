@@ -20,7 +20,7 @@ use tokio::task::{JoinHandle, JoinSet};
 use super::logs::{RotatedFile, Rotation};
 use super::raw_exec::Exit;
 
-pub(crate) use request::{ContainerContext, NOT_SIMULATED, config_problem, login};
+pub(crate) use request::{ContainerContext, config_problem, login};
 
 /// Pause between requests for the state of a task.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);

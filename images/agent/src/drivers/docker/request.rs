@@ -3,83 +3,19 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use rehearse_jobspec::driver_options::{DOCKER_NOT_SIMULATED, DOCKER_SIMULATED};
 use rehearse_jobspec::types::AllocatedPort;
 use serde_json::{Map, Value, json};
-
-/// Options in `config` (`taskConfigSpec` of Nomad's driver).
-const SUPPORTED: &[&str] = &[
-    "args",
-    "auth",
-    "auth_soft_fail",
-    "cap_add",
-    "cap_drop",
-    "command",
-    "cpu_cfs_period",
-    "cpu_hard_limit",
-    "cpuset_cpus",
-    "dns_options",
-    "dns_search_domains",
-    "dns_servers",
-    "entrypoint",
-    "extra_hosts",
-    "force_pull",
-    "group_add",
-    "healthchecks",
-    "hostname",
-    "image",
-    "image_pull_timeout",
-    "init",
-    "interactive",
-    "ipc_mode",
-    "labels",
-    "logging",
-    "memory_hard_limit",
-    "mount",
-    "mounts",
-    "network_mode",
-    "pid_mode",
-    "pids_limit",
-    "ports",
-    "privileged",
-    "readonly_rootfs",
-    "security_opt",
-    "shm_size",
-    "storage_opt",
-    "sysctl",
-    "tty",
-    "ulimit",
-    "volumes",
-    "work_dir",
-];
-/// Other valid options that simulated agents do not support.
-pub(crate) const NOT_SIMULATED: &[&str] = &[
-    "advertise_ipv6_address",
-    "cgroupns",
-    "container_exists_attempts",
-    "devices",
-    "ipv4_address",
-    "ipv6_address",
-    "isolation",
-    "load",
-    "mac_address",
-    "network_aliases",
-    "oom_score_adj",
-    "port_map",
-    "runtime",
-    "userns_mode",
-    "uts_mode",
-    "volume_driver",
-];
 
 /// Returns what is wrong with a `config` block.
 pub(crate) fn config_problem(config: Option<&Map<String, Value>>) -> Option<String> {
     let mut keys = config.into_iter().flat_map(Map::keys);
-    let problem = match keys.find(|key| !SUPPORTED.contains(&key.as_str())) {
+    let problem = match keys.find(|key| !DOCKER_SIMULATED.contains(&key.as_str())) {
         // Simulated agents only have networks of groups.
         Some(key) if key == "port_map" && config.is_some_and(|config| !config.contains_key("ports")) => {
             return Some("'port_map' cannot map group network ports, use 'ports' instead".to_owned());
         }
-        Some(key) if NOT_SIMULATED.contains(&key.as_str()) => {
+        Some(key) if DOCKER_NOT_SIMULATED.contains(&key.as_str()) => {
             format!("Not simulated: The argument {key:?} of driver docker.")
         }
         Some(key) => format!("Invalid label: No argument or block type is named {key:?}."),
