@@ -412,6 +412,9 @@ impl JobsUnderTest {
         let mut changes = std::collections::BTreeMap::new();
         for job in first.iter_mut().chain(&mut next) {
             let id = job.fitted.id().to_owned();
+            if self.mode == JobTestMode::JobTest {
+                job.fitted.limit_stand_ins();
+            }
             if self.tests_templates(&id) && *version >= TEMPLATE_CHANGES_SINCE {
                 changes.insert(id, job.fitted.prepare_template_changes());
             }

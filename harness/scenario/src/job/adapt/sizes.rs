@@ -4,10 +4,13 @@ use rehearse_nomad::agent_config::{CLIENT_COMPUTE_MHZ, CLIENT_MEMORY_MB};
 use serde_json::{Value, json};
 
 use super::json::{list, list_mut, remove_fields, text};
-use super::{Assumption, Changes, ClusterFeatures, JobSettingPath};
+use super::{Assumption, Changes, ClusterFeatures, FittedJob, JobSettingPath};
 
 /// How many clients a cluster has by default.
 const USUAL_CLIENTS: u64 = 3;
+
+/// More instances of stand-ins would show nothing new, and can keep a machine so busy that they miss their deadlines.
+const MOST_STAND_INS: u64 = 3;
 
 /// The disk space that Nomad reserves for a group by default.
 const USUAL_DISK_MIB: u64 = 300;
@@ -42,6 +45,36 @@ const MEMORY: Resource = Resource {
     least: 10,
     usual: CLIENT_MEMORY_MB,
 };
+
+impl FittedJob {
+    /// Lowers the count of each group that has only stand-ins, and the settings that must not exceed it.
+    pub fn limit_stand_ins(&mut self) {
+        let groups = list_mut(&mut self.job, "TaskGroups").iter_mut();
+        for (group, written) in groups.zip(list(&self.written, "TaskGroups")) {
+            let count = group["Count"].as_u64().unwrap_or(1);
+            let mut tasks = super::json::tasks(written);
+            if count <= MOST_STAND_INS
+                || !tasks.all(|(task, _)| self.stand_ins.contains(&task.owner))
+            {
+                continue;
+            }
+            for pointer in [
+                "/Count",
+                "/Scaling/Min",
+                "/Update/Canary",
+                "/Update/MaxParallel",
+            ] {
+                if let Some(number) = group.pointer_mut(pointer)
+                    && number.as_u64() > Some(MOST_STAND_INS)
+                {
+                    *number = json!(MOST_STAND_INS);
+                }
+            }
+            let what = format!("count {count}: it has only stand-ins, so {MOST_STAND_INS} run");
+            self.changes.harmless(text(group, "Name"), what);
+        }
+    }
+}
 
 /// `features` has only the clients that can run the group.
 pub(super) fn fit(
@@ -208,5 +241,31 @@ fn limit_resources(group: &mut Value, resource: Resource, most: u64, changes: &m
     for task in list_mut(group, "Tasks") {
         let own = u128::from(requested(task)) * u128::from(share) / u128::from(sum);
         task["Resources"][field] = json!(u64::try_from(own).unwrap_or(share).max(least));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_group_of_stand_ins_gets_fewer_instances() {
+        let group = |name, count| {
+            let tasks = json!([{ "Name": "a" }, { "Name": "b" }]);
+            json!({ "Name": name, "Count": count, "Scaling": { "Min": count, "Max": 60 }, "Tasks": tasks })
+        };
+        let job = json!({ "TaskGroups": [group("all", 54), group("some", 54)] });
+        let mut fitted = FittedJob {
+            job: job.clone(),
+            written: job,
+            stand_ins: ["all.a", "all.b", "some.a"].map(String::from).into(),
+            ..FittedJob::default()
+        };
+
+        fitted.limit_stand_ins();
+
+        let expected = json!([group("all", 3), group("some", 54)]);
+        assert_eq!(fitted.job["TaskGroups"], expected);
+        assert_eq!(fitted.changes.differences().len(), 1);
     }
 }
