@@ -11,7 +11,7 @@ use rehearse_plan::job_check::{JobSourceText, is_job_file};
 use rehearse_scenario::accept::{Acceptance, Criteria};
 use rehearse_scenario::job::adapt::json::{all_tasks, list};
 use rehearse_scenario::job::adapt::{JobProfile, Substitute};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::JobsUnderTest;
 use super::old_jobs::{OldJob, OptionsBeforeChange};
@@ -49,24 +49,27 @@ pub(crate) struct ChangedJob {
     pub(crate) old: Option<usize>,
     /// Whether the runs start its old version, and then roll out the new one.
     pub(crate) rolls_out: bool,
-    /// Whether it has a template that its old version lacks.
+    /// Whether it has a template that its old version lacks, or mounts differently.
     pub(crate) has_other_templates: bool,
 }
 
 /// The options that choose what the jobs run on.
 const VERSIONS: [&str; 3] = ["consul_version", "nomad_version", "vault_version"];
 
-fn templates(job: &UserJob) -> Vec<Value> {
-    let job = job.file.to_json().unwrap_or_default();
-    let templates = all_tasks(&job).flat_map(|(_, task)| list(task, "Templates"));
-    templates.cloned().collect()
+/// Returns each template, with the mounts through which its task's container may see it.
+fn templates(job: &Value) -> Vec<Value> {
+    let mut found = Vec::new();
+    for (_, task) in all_tasks(job) {
+        let mounts = ["mount", "mounts", "volumes"].map(|key| &task["Config"][key]);
+        let templates = list(task, "Templates").iter();
+        found.extend(templates.map(|template| json!([template, mounts])));
+    }
+    found
 }
 
 fn has_other_templates(old: &UserJob, new: &UserJob) -> bool {
-    let known = templates(old);
-    templates(new)
-        .iter()
-        .any(|template| !known.contains(template))
+    let [old, new] = [old, new].map(|job| templates(&job.file.to_json().unwrap_or_default()));
+    new.iter().any(|template| !old.contains(template))
 }
 
 /// Returns these IDs, and those of the jobs that they need.
@@ -574,5 +577,17 @@ mod tests {
         shell(clone.path(), text.split_once("hint: ").expect(&text).1);
         let jobs_under_test = compared(clone.path(), "origin/main").unwrap();
         assert_eq!(jobs_under_test.affected(), Some(Vec::new()));
+    }
+
+    #[test]
+    fn a_template_changes_with_its_mounts_but_not_with_the_image() {
+        let of = |image: &str, volume: &str| {
+            let config = json!({ "image": image, "volumes": [volume] });
+            let task = json!({ "Config": config, "Templates": [{ "DestPath": "local/a" }] });
+            templates(&json!({ "TaskGroups": [{ "Tasks": [task] }] }))
+        };
+        let old = of("web:1", "local:/etc/web");
+        assert_eq!(old, of("web:2", "local:/etc/web"));
+        assert_ne!(old, of("web:1", "local/a:/etc/web/a"));
     }
 }
