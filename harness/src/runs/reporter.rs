@@ -291,8 +291,9 @@ impl Reporter {
         }
 
         let findings = reports.iter().flat_map(|report| &report.findings);
-        // After a failure, the runs that would need an entry may be missing.
+        // After a failure, the runs that would need an entry may be missing. A change has only some of the runs.
         if verdict == Verdict::Passed
+            && !jobs.is_about_change
             && let Some(note) = jobs
                 .criteria
                 .note_on_unused(findings.chain(jobs.findings()))
