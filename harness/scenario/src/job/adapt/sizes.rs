@@ -105,6 +105,9 @@ fn limit_count(
     if nodes == 0 || !is_apart && !has_static_port(group) {
         return;
     }
+    if !features.has_all_clients() {
+        nodes = clients_for_one_group(written, nodes);
+    }
     if changes.is_known(&Assumption::Clients(wanted)) {
         nodes -= keep_clients_for_canaries(group, nodes, changes);
     }
@@ -134,6 +137,19 @@ fn limit_count(
         changes.assume(setting_path, Assumption::Clients(wanted), "");
     }
     group["Count"] = json!(wanted.min(nodes));
+}
+
+/// The `distinct_hosts` of a job also keeps its groups apart, so they divide the clients if those are too few.
+fn clients_for_one_group(job: &Value, clients: u64) -> u64 {
+    let groups = list(job, "TaskGroups");
+    let counts = groups
+        .iter()
+        .map(|group| group["Count"].as_u64().unwrap_or(1));
+    if has_distinct_hosts(job, &Value::Null) && counts.fold(0, u64::saturating_add) > clients {
+        (clients / groups.len() as u64).max(1)
+    } else {
+        clients
+    }
 }
 
 /// Returns how many clients must stay free, because production has nodes for the canaries. Reduces those to half of the

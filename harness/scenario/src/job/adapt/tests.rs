@@ -279,6 +279,19 @@ fn requirements_must_be_satisfied_by_the_same_client() {
 }
 
 #[test]
+fn groups_that_their_job_keeps_apart_divide_too_few_clients() {
+    let counts = |wanted: [u64; 2]| {
+        let group = |name, count| json!({ "Name": name, "Count": count, "Tasks": [{ "Name": "t", "Driver": "docker" }] });
+        let groups = [group("a", wanted[0]), group("b", wanted[1])];
+        let job = json!({ "ID": "j", "Constraints": [{ "Operand": "distinct_hosts" }], "TaskGroups": groups });
+        let job = ParsedJob::of(job).fitted(&features()).job;
+        [0, 1].map(|index| job["TaskGroups"][index]["Count"].clone())
+    };
+    assert_eq!(counts([2, 1]), [2, 1]);
+    assert_eq!(counts([5, 2]), [1, 1]);
+}
+
+#[test]
 fn a_job_without_a_pool_runs_in_any_pool_if_the_default_is_empty() {
     let mut features = features();
     for (pool, expected) in [("default", "default"), ("", "default"), ("gpu", "all")] {
