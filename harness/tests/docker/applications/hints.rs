@@ -137,7 +137,9 @@ async fn each_suggested_option_removes_its_reason_on_nomad_itself() {
             .env("PATH", &path)
             .env_remove("REHEARSE_PULL");
         let (code, out, err) = sandbox.texts(command).await;
-        let (new, text) = (suggestions(&out), format!("{arguments:?}\n{out}{err}"));
+        let (mut new, text) = (suggestions(&out), format!("{arguments:?}\n{out}{err}"));
+        // It leaves the reason as it is.
+        new.retain(|option| !option.starts_with("--accept "));
         assert!(new.is_disjoint(&followed), "{new:?} after {text}");
         if new.is_empty() {
             assert_eq!(code, 0, "{text}");

@@ -532,6 +532,6 @@ async fn on_nomad_itself_any_file_beside_an_empty_volume_is_lost_data() {
             "stayed empty",
         ],
     );
-    assert_line(&text, &["`--accept uploads:lost-data`"]);
+    assert_line(&text, &["\"uploads:lost-data\","]);
     assert_line(&text, &["jobs: 2 passed, 1 failed"]);
 }
