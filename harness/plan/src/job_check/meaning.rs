@@ -177,7 +177,10 @@ const RAW_EXEC: &[&str] = &[
 /// waits. Other unknown names are left to the client, because a newer Nomad may have them.
 fn misspelled_docker_option(name: &str) -> Option<&'static str> {
     let known = DOCKER_SIMULATED.iter().chain(DOCKER_NOT_SIMULATED).copied();
-    nearest(name, known.clone()).filter(|_| !known.clone().any(|known| known == name))
+    if known.clone().any(|known| known == name) {
+        return None;
+    }
+    nearest(name, known)
 }
 
 /// Checks the options of a driver, and whether the task says what to run. Servers do not check
