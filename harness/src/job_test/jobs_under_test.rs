@@ -253,6 +253,21 @@ impl JobsUnderTest {
         self.tests.check.is_some()
     }
 
+    /// Like [`Self::profiles`], without the jobs whose files were rejected before any cluster.
+    pub(crate) fn profiles_to_run(&self) -> Vec<JobProfile> {
+        let mut profiles = self.profiles();
+        profiles.retain(|job| !self.rejected.contains(&job.id));
+        profiles
+    }
+
+    /// The variables of `--render`, of a pack, of Terraform and of a broken file are not known.
+    pub(crate) fn may_have_other_variables(&self, jobs: &[&UserJob]) -> bool {
+        self.rendered.is_some()
+            || jobs
+                .iter()
+                .any(|job| job.source.values.is_some() || job.file.has_syntax_error)
+    }
+
     /// Returns all versions of the jobs that run or are checked.
     pub fn all_versions(&self) -> Vec<&UserJob> {
         let mut jobs = self.files.all();

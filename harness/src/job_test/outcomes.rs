@@ -65,8 +65,7 @@ impl JobsUnderTest {
     }
 
     pub fn are_all_rejected(&self) -> bool {
-        let profiles = self.profiles();
-        profiles.iter().all(|job| self.rejected.contains(&job.id))
+        self.profiles_to_run().is_empty()
     }
 
     /// Decides the jobs that were set aside. Returns the errors to print: the summary will not repeat them.

@@ -92,8 +92,7 @@ pub fn plan_app(
     jobs_under_test: &JobsUnderTest,
     is_live: bool,
 ) -> Vec<ScenarioRun> {
-    let mut all = jobs_under_test.profiles();
-    all.retain(|job| !jobs_under_test.rejected.contains(&job.id));
+    let all = jobs_under_test.profiles_to_run();
     let aimed = Vec::from_iter(all.iter().filter(|job| jobs_under_test.is_aimed_at(job)));
     let is_one_by_one = is_live || jobs_under_test.tests.has_tests();
     let parts = |part: fn(Vec<String>) -> RunPurpose, is_wanted: &dyn Fn(&JobProfile) -> bool| {

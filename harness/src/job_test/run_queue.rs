@@ -33,12 +33,11 @@ pub(crate) struct RunQueue {
 
 impl RunQueue {
     pub(crate) fn new(runs: Vec<ScenarioRun>, jobs_under_test: Option<&JobsUnderTest>) -> Self {
-        let mut jobs = jobs_under_test
-            .map(JobsUnderTest::profiles)
+        let jobs = jobs_under_test
+            .map(JobsUnderTest::profiles_to_run)
             .unwrap_or_default();
         let rejected = jobs_under_test.iter().flat_map(|jobs| &jobs.rejected);
         let elsewhere = BTreeSet::from_iter(rejected.cloned());
-        jobs.retain(|job| !elsewhere.contains(&job.id));
         let needs = jobs
             .iter()
             .map(|job| (job.id.clone(), job.needs(&jobs)))

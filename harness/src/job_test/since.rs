@@ -192,11 +192,8 @@ impl JobsUnderTest {
         let is_any_changed = ancestors
             .iter()
             .any(|old| !matches!(old, Ancestor::Same(_)));
-        // The variables of `--render`, of a pack, of Terraform and of a broken file show only by their effect.
-        let may_have_others = self.rendered.is_some()
-            || jobs
-                .iter()
-                .any(|job| job.source.values.is_some() || job.file.has_syntax_error);
+        // Unknown variables show only by their effect.
+        let may_have_others = self.may_have_other_variables(&jobs);
 
         let mut problems = Vec::new();
         for (name, value) in &options.old_values {

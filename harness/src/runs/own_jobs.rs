@@ -31,9 +31,7 @@ pub(super) fn batches(
         processors: machine.processors,
         is_simulated,
     };
-    let mut profiles = jobs.profiles();
-    profiles.retain(|job| !jobs.rejected.contains(&job.id));
-    let batches = divide(&profiles, capacity)?;
+    let batches = divide(&jobs.profiles_to_run(), capacity)?;
     if batches.len() > 1 {
         options.reporter.printer().progress(&format!(
             "testing the jobs in {} batches: the engine's machine has {} CPUs and {} MiB of memory",

@@ -92,11 +92,7 @@ impl ScenarioSelection {
                 .chain(&jobs_under_test.next_versions),
         );
         let of_jobs = BTreeSet::from_iter(jobs.iter().flat_map(|job| &job.file.declared));
-        // The variables of `--render`, of a pack, of Terraform and of a broken file are not known.
-        let may_have_others = jobs_under_test.rendered.is_some()
-            || jobs
-                .iter()
-                .any(|job| job.source.values.is_some() || job.file.has_syntax_error);
+        let may_have_others = jobs_under_test.may_have_other_variables(&jobs);
         let of_scenarios = Self::app_variables();
         let (mut kept, mut unknown) = (BTreeMap::new(), Vec::new());
         for (name, value) in values {
