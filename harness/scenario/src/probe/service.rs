@@ -196,7 +196,7 @@ impl VersionedAllocation {
         Ok(read.await?.into_value().value)
     }
 
-    fn group(&self) -> &Value {
+    pub(crate) fn group(&self) -> &Value {
         let mut groups = list(&self.job, "TaskGroups").iter();
         let group = groups.find(|group| group["Name"] == self.allocation.task_group);
         group.unwrap_or(&Value::Null)

@@ -52,10 +52,9 @@ impl Action for StopAllocations {
         }
         let within = context.allowed(self.within);
         let ended = context.wait(within, INTERVAL, what, || self.look(context, &stopped));
-        // An allocation that ends at once still gets requests for this long.
-        let unlisted = poll::hold(context.target.engine().time_scale.exact(PROXY_DELAY));
-        let (seen, ()) = futures::join!(ended, unlisted);
-        let seen = seen?;
+        let seen = ended.await?;
+        // An allocation that has ended at its signal still gets requests for this long.
+        poll::hold(PROXY_DELAY).await;
         // Nomad replaces an allocation of a system job only with the next evaluation.
         write(context, what, Resend::Always, |api| async move {
             api.evaluate_job(job).await

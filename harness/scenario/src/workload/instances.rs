@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 use std::sync::{Arc, Mutex, OnceLock};
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
 use futures::future::join_all;
 use rehearse_nomad::client::Api;
@@ -13,6 +13,8 @@ use rehearse_nomad::directory::MaybeStale;
 use rehearse_nomad::poll;
 use tokio::sync::Notify;
 
+use super::load::AllowedRequestLoss;
+use super::stop_window::{ListingTime, PROXY_DELAY, StopWindow};
 use super::{HttpLoad, WorkloadContext};
 use crate::job::ServiceEndpoint;
 use crate::job::http_check::PortCheck;
@@ -24,10 +26,6 @@ use crate::probe::service::{self, VersionedAllocation};
 const INTERVAL: Duration = Duration::from_millis(100);
 /// How long a server may take to answer before the others are asked.
 const ANSWER_WITHIN: Duration = Duration::from_millis(500);
-
-/// For how long a service of the user still gets requests after Nomad has begun to stop it. No proxy learns of that at
-/// once, and most need longer.
-pub(crate) const PROXY_DELAY: Duration = Duration::from_secs(1);
 
 /// How long a task may need to open its port after Nomad reports it as running. After that, it gets requests anyway.
 const LISTENS_WITHIN: Duration = Duration::from_secs(2);
@@ -56,6 +54,8 @@ pub(super) struct Instance {
     stopping_since: Option<Instant>,
     /// The earliest time at which that stop can have begun. A stale list may lack a stop that has begun already.
     earliest_stop: Option<Instant>,
+    /// For a service of the user that must lose no request, and that may get its signal before the last one.
+    stop_window: Option<StopWindow>,
     /// For a service of the user: the address of its health check.
     check_at: Option<(Ipv4Addr, u16)>,
     /// Whether it has passed that check since the last start of a task.
@@ -146,6 +146,13 @@ impl<'l> Instances<'l> {
         let mut routable = Vec::new();
         for instance in known.values() {
             let is_listed = match instance.stopping_since {
+                Some(_)
+                    if instance
+                        .stop_window
+                        .is_some_and(|stop| stop.needs_request()) =>
+                {
+                    true
+                }
                 Some(since) => !endpoint.is_static && since.elapsed() < delay,
                 None => instance.running,
             };
@@ -154,6 +161,34 @@ impl<'l> Instances<'l> {
             }
         }
         routable
+    }
+
+    /// Takes note of a request that is about to be sent.
+    pub(super) fn record_request(&self, alloc: &str) {
+        if let Some(instance) = lock(&self.known).get_mut(alloc)
+            && let Some(window) = &mut instance.stop_window
+        {
+            window.record_request(Instant::now());
+        }
+    }
+
+    /// Returns the windows of the instances that were meant to get requests, by their allocations.
+    pub(super) fn stop_windows(&self) -> Vec<(String, StopWindow)> {
+        let mut windows = Vec::new();
+        for instance in lock(&self.known).values() {
+            if let Some(window) = instance.stop_window
+                && (instance.first_passed.is_some() || self.was_running(&instance.alloc))
+            {
+                windows.push((instance.alloc.clone(), window));
+            }
+        }
+        windows
+    }
+
+    /// Returns whether an allocation ran when the load began.
+    fn was_running(&self, alloc: &str) -> bool {
+        let mut first_list = self.first_list.get().into_iter().flatten();
+        first_list.any(|first| first.id == alloc && first.is_running())
     }
 
     /// Returns whether a request that ended at this time may have failed because Nomad was stopping the
@@ -352,6 +387,16 @@ impl<'l> Instances<'l> {
                 .filter(|_| !has_crashed)
                 .or(instance.stopping_since);
         }
+        if let Some(window) = &mut instance.stop_window
+            && let Some(earliest_stop) = instance.earliest_stop
+        {
+            let time = ListingTime {
+                earliest_stop,
+                now: Instant::now(),
+                wall_clock: SystemTime::now(),
+            };
+            window.update(alloc, time);
+        }
     }
 
     /// Returns `None` if the allocation has no such service or port.
@@ -363,9 +408,10 @@ impl<'l> Instances<'l> {
             Some(endpoint) => placed.address(&endpoint.check_port).at,
             None => None,
         };
-        let mut first_list = self.first_list.get()?.iter();
-        let was_running = first_list.any(|first| first.id == alloc.id && first.is_running());
-        let is_replacement = !place.in_deployment && !was_running;
+        let is_replacement = !place.in_deployment && !self.was_running(&alloc.id);
+        let is_stop_judged = load.loss == AllowedRequestLoss::Nothing
+            && load.endpoint.as_ref().is_some_and(|to| !to.is_static);
+        let stop_window = StopWindow::of(placed.group(), self.context.time_scale);
         Some(Instance {
             alloc: alloc.id.clone(),
             name: alloc.name.clone(),
@@ -380,6 +426,7 @@ impl<'l> Instances<'l> {
                 .then(|| Instant::now() + self.context.allowed(LISTENS_WITHIN)),
             stopping_since: None,
             earliest_stop: None,
+            stop_window: stop_window.filter(|_| is_stop_judged),
             check_at,
             has_passed_check: false,
             first_passed: None,
@@ -406,6 +453,7 @@ mod tests {
             starting_until: None,
             stopping_since: None,
             earliest_stop: None,
+            stop_window: None,
             check_at: None,
             has_passed_check: false,
             first_passed: None,

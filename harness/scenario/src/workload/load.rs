@@ -317,6 +317,7 @@ async fn send(
         turn += 1;
         routable.rotate_left(first);
         routable.truncate(if is_static { usize::MAX } else { 1 });
+        instances.record_request(&routable[0].alloc);
         let ports = routable
             .into_iter()
             .map(|instance| (TaskPort::of(&context.agents(), instance.at), instance));

@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 
 use super::instances::{Instance, Instances};
 use super::load::{AllowedRequestLoss, HttpLoad};
+use super::stop_window::StopVerdict;
 use super::{Breach, WorkloadContext, WorkloadOutcome};
 use crate::accept;
 use crate::failure_kind::StepFailureKind;
@@ -173,6 +174,23 @@ impl RequestLog {
         self.done.push(request);
     }
 
+    /// Returns the verdicts on the stops that no `shutdown_delay` has covered, by their allocations.
+    fn judge_stops(&self, instances: &Instances<'_>) -> BTreeMap<String, StopVerdict> {
+        let mut verdicts = BTreeMap::new();
+        for (alloc, window) in instances.stop_windows() {
+            let sent = |has_failed: bool| {
+                let own = self.done.iter().filter(|request| {
+                    request.to.alloc == alloc && request.error.is_some() == has_failed
+                });
+                Vec::from_iter(own.map(|request| request.sent))
+            };
+            if let Some(verdict) = window.judge(&sent(false), &sent(true)) {
+                verdicts.insert(alloc, verdict);
+            }
+        }
+        verdicts
+    }
+
     /// Leaves out the requests that failed only because the API had not yet told of a stop.
     pub(super) fn summarize(
         mut self,
@@ -181,8 +199,18 @@ impl RequestLog {
         instances: &Instances<'_>,
     ) -> WorkloadOutcome {
         let sent = self.done.len();
+        let stops = self.judge_stops(instances);
         self.done
-            .retain(|request| !request.was_sent_blindly(instances));
+            .retain(|request| match stops.get(&request.to.alloc) {
+                _ if request.error.is_none() => true,
+                Some(StopVerdict::LostUntil(end)) => request.sent <= *end,
+                Some(StopVerdict::Answered | StopVerdict::Untested) => false,
+                None => !request.was_sent_blindly(instances),
+            });
+        let is_untested = |stop| stop == &StopVerdict::Untested;
+        if !stops.is_empty() && stops.values().all(is_untested) && !context.stops_old_version {
+            context.losses.add_finding(untested_stop(load));
+        }
         let mut outcome = self.judge(context, load, instances);
         if let left_out @ 1.. = sent - self.done.len() + self.unsent_for_api {
             outcome.summary +=
@@ -330,6 +358,13 @@ impl RequestLog {
             ready_ms: instances.ready_ms(),
         });
     }
+}
+
+fn untested_stop(load: &HttpLoad) -> RunFinding {
+    let text = "no request was sent in the second after an instance's signal, so its stop may lose requests";
+    let remedy = "add `shutdown_delay = \"10s\"` to its group, or try again with more requests or on a calmer machine";
+    let finding = RunFindingKind::Unproven.with(text);
+    finding.with_remedy(": ", remedy).of_job(&load.job)
 }
 
 /// A proxy answers with an error status while it does not know its instances, or they are late. But no load makes a

@@ -8,6 +8,7 @@ pub(crate) mod load;
 mod load_result;
 pub(crate) mod rollout;
 mod route;
+mod stop_window;
 mod term_watch;
 mod writer;
 mod writer_book;
@@ -35,11 +36,11 @@ use crate::grammar::Keyword;
 use crate::job::{OwnService, ServiceEndpoint};
 use crate::step::ActiveFaults;
 
-pub(crate) use instances::PROXY_DELAY;
 pub use load::HttpLoad;
 pub(crate) use load_result::{FailedRequest, LoadResults, ServiceLoadResult};
 pub use route::load_balancer;
 pub(crate) use route::{RequestOrigin, route};
+pub(crate) use stop_window::PROXY_DELAY;
 pub(crate) use writer::JOB_PREFIX as WRITER_JOB_PREFIX;
 
 /// How often a watch looks for servers that were added.

@@ -60,13 +60,12 @@ pub(crate) async fn route(
         RequestOrigin::Get(path) => PortCheck::Http(HttpCheck::get(path)),
         RequestOrigin::From(_) => PortCheck::Open,
     };
-    let mut load = HttpLoad::of_user(
-        &endpoint,
-        Some(question),
-        String::new(),
-        RATE,
-        AllowedRequestLoss::Nothing,
-    );
+    let loss = match requests {
+        RequestOrigin::Get(_) => AllowedRequestLoss::Nothing,
+        // Whoever sends them judges them.
+        RequestOrigin::From(_) => AllowedRequestLoss::Any,
+    };
+    let mut load = HttpLoad::of_user(&endpoint, Some(question), String::new(), RATE, loss);
     load.route = Some(name.to_owned());
     let mut context = WorkloadContext::new(&agents, &scene.recorder).at_speed_of(target);
     context.losses = scene.losses.clone();
