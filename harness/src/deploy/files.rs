@@ -86,11 +86,13 @@ impl UserJobFiles {
     pub(crate) fn adapt_cluster(&self, request: &mut ClusterRequest) {
         let may_grow = request.fixed_count(Role::Client).is_none();
         let files = self.jobs.iter().map(|job| &job.file);
-        let shape = match &request.twin {
-            Some(twin) => ClusterShape::of_twin(files, twin, request.spec.clients),
-            None => ClusterShape::of(files),
-        };
-        shape.apply(&mut request.spec, may_grow);
+        if let Some(twin) = &mut request.twin {
+            // The inventory decides all but the size of the clients.
+            let production = &self.given.production;
+            production.make_room(&Vec::from_iter(files), twin, request.spec.clients);
+        } else {
+            ClusterShape::of(files).apply(&mut request.spec, may_grow);
+        }
         if !request.companions.secrets.is_empty() {
             let jobs = Vec::from_iter(self.jobs.iter().filter_map(|job| job.file.to_json()));
             adapt::place_secrets(&mut request.companions.secrets, &jobs);

@@ -1,5 +1,6 @@
 //! `rehearse run --job`: runs scenarios with the user's own services instead of the sample service.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 
@@ -12,7 +13,7 @@ use rehearse_nomad::spec::{Pull, Role};
 use rehearse_nomad::spelling::suggest;
 use rehearse_nomad::target::Target;
 use rehearse_scenario::accept::Criteria;
-use rehearse_scenario::job::adapt::{FittedJob, JobProfile, Substitute};
+use rehearse_scenario::job::adapt::{FittedJob, JobProfile, Substitute, TemplateChange};
 use rehearse_scenario::job::{JobSettingLocations, JobTestMode, ScenarioJob, ScenarioJobs};
 use rehearse_scenario::job_test::takes_jobs;
 use rehearse_scenario::mutex::lock;
@@ -424,16 +425,9 @@ impl JobsUnderTest {
             }
         }
         tests.mistakes.extend(untestable(&profiles, cluster));
-        let mut changes = std::collections::BTreeMap::new();
-        for job in first.iter_mut().chain(&mut next) {
-            let id = job.fitted.id().to_owned();
-            if self.mode == JobTestMode::JobTest {
-                job.fitted.limit_stand_ins();
-            }
-            if self.tests_templates(&id) && *version >= TEMPLATE_CHANGES_SINCE {
-                changes.insert(id, job.fitted.prepare_template_changes());
-            }
-        }
+        let mut changes = self.prepare(first.iter_mut().chain(&mut next), version);
+        let fitted = first.iter().chain(&next).map(|job| &job.fitted);
+        findings.extend(self.files.given.production.untested_room(fitted));
         add_needed_stand_ins(&mut first, &profiles);
         for job in first.iter_mut().chain(&mut next) {
             job.lines
@@ -467,6 +461,26 @@ impl JobsUnderTest {
             findings,
             newly_invalid: old_versions.newly_invalid,
         })
+    }
+
+    /// Makes the last changes to the versions of jobs. Returns how a run can change their templates, by their IDs.
+    fn prepare<'j>(
+        &self,
+        jobs: impl Iterator<Item = &'j mut FittedUserJob>,
+        version: &semver::Version,
+    ) -> BTreeMap<String, Vec<TemplateChange>> {
+        let mut changes = BTreeMap::new();
+        for job in jobs {
+            let id = job.fitted.id().to_owned();
+            if self.mode == JobTestMode::JobTest {
+                job.fitted.limit_stand_ins();
+            }
+            job.lines.groups_with_real_room = job.fitted.groups_with_real_room();
+            if self.tests_templates(&id) && *version >= TEMPLATE_CHANGES_SINCE {
+                changes.insert(id, job.fitted.prepare_template_changes());
+            }
+        }
+        changes
     }
 
     /// In `app`, a file that is refused becomes an empty job with a mistake.

@@ -404,6 +404,12 @@ async fn complete(
     let printer = options.reporter.printer();
     let mut notes = ignored_settings::warnings(cluster).await;
     notes.extend(options.clusters.notes_on(size, run));
+    // With the user's jobs, a finding says for which of them it holds.
+    if let (ClusterSource::New { new, .. }, None) = (options.clusters, &request.scenario_jobs)
+        && let Some(twin) = &new.request.twin
+    {
+        notes.extend(twin.note_on_room(&cluster.record().spec));
+    }
     let mut findings = Vec::from_iter(notes.iter().map(|note| RunFindingKind::Note.with(note)));
     if let ClusterSource::New { new, .. } = options.clusters
         && let Some(from) = &new.from

@@ -8,6 +8,7 @@ mod clients;
 mod objects;
 mod omissions;
 mod original;
+mod room;
 mod settings;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,6 +21,8 @@ use semver::Version;
 use self::clients::{CLIENTS_MAX, ChosenClients, ClientNeed};
 use self::omissions::{Omission, Omissions, listed};
 pub use self::original::{NodeGroup, OriginalCluster, StoredText};
+pub use self::room::CAPACITY_COMMAND;
+use self::room::LargerClients;
 use self::settings::AgentCopy;
 use crate::client::Api;
 use crate::escape;
@@ -33,6 +36,7 @@ pub struct Twin {
     pub original: Arc<OriginalCluster>,
     /// `None` if all are of interest.
     needs: Option<Vec<ClientNeed>>,
+    larger: LargerClients,
     /// A client that copies no node.
     pub plain_client: Option<AgentName>,
 }
@@ -50,6 +54,7 @@ impl Twin {
         Self {
             original: Arc::new(original),
             needs: None,
+            larger: LargerClients::default(),
             plain_client: None,
         }
     }
@@ -81,6 +86,12 @@ impl Twin {
 
     /// Returns the group of each client in a twin of this size. Empty if the original has no clients.
     pub fn clients(&self, count: u16) -> Vec<&NodeGroup> {
+        let positions = self.client_groups(count).into_iter();
+        positions.map(|at| &self.original.groups[at]).collect()
+    }
+
+    /// Like [`Self::clients`], with the positions of the groups.
+    fn client_groups(&self, count: u16) -> Vec<usize> {
         let groups = &self.original.groups;
         let placements = clients::by_placement(groups);
         let needs = self.needs.as_deref().unwrap_or(&placements);
@@ -88,7 +99,7 @@ impl Twin {
         let mut clients = ChosenClients::new(groups, count.into());
         clients.add_for(needs);
         clients.fill(&[needs, &placements]);
-        clients.chosen.iter().map(|group| &groups[*group]).collect()
+        clients.chosen
     }
 
     /// Returns what each agent copies. The keys that `spec` sets for all agents are left out.
@@ -96,9 +107,13 @@ impl Twin {
         self.copy_agents(spec, &mut Omissions::default())
     }
 
-    fn copied_clients(&self, spec: &ClusterSpec) -> Vec<&NodeGroup> {
+    fn copied_count(&self, spec: &ClusterSpec) -> u16 {
         let plain = u16::from(self.plain_client.is_some());
-        self.clients(spec.clients.saturating_sub(plain))
+        spec.clients.saturating_sub(plain)
+    }
+
+    fn copied_clients(&self, spec: &ClusterSpec) -> Vec<&NodeGroup> {
+        self.clients(self.copied_count(spec))
     }
 
     fn copy_agents(&self, spec: &ClusterSpec, omissions: &mut Omissions) -> AgentSettings {
@@ -116,12 +131,16 @@ impl Twin {
             );
         }
 
-        let groups = self.copied_clients(spec);
+        let groups = self.client_groups(self.copied_count(spec));
         let names = spec
             .names(Role::Client)
             .filter(|name| Some(name) != self.plain_client.as_ref());
         for (name, group) in names.zip(groups.iter().cycle()) {
-            all.insert(name, AgentCopy::of_client(group, omissions).into_settings());
+            let mut copy = AgentCopy::of_client(&self.original.groups[*group], omissions);
+            if self.larger.groups.contains(group) {
+                copy.enlarge(self.larger.size);
+            }
+            all.insert(name, copy.into_settings());
         }
 
         for settings in all.values_mut() {
@@ -141,6 +160,7 @@ impl Twin {
 
         let mut notes = vec![self.summary(spec, version)];
         notes.extend(self.left_out_placements(spec));
+        notes.extend(self.note_on_room(spec));
         notes.extend(omissions.notes());
         notes.iter().map(|note| escape::line(note)).collect()
     }

@@ -15,6 +15,10 @@ use crate::spec::Role;
 
 const CPU: &str = "client.cpu_total_compute";
 const MEMORY: &str = "client.memory_total_mb";
+const RESERVED_CPU: &str = "client.reserved.cpu";
+const RESERVED_MEMORY: &str = "client.reserved.memory";
+/// The keys that decide how much of a client jobs may use.
+pub(super) const SIZE_KEYS: [&str; 4] = [CPU, MEMORY, RESERVED_CPU, RESERVED_MEMORY];
 const VOLUME_NAME_BYTES_MAX: usize = 64;
 /// The drivers that local clients may have, beside `mock_driver`.
 const DRIVERS: [&str; 2] = ["docker", "raw_exec"];
@@ -205,8 +209,8 @@ impl<'a> AgentCopy<'a> {
             for (key, number) in [
                 (CPU, node.cpu_mhz),
                 (MEMORY, node.memory_mb),
-                ("client.reserved.cpu", node.reserved_cpu_mhz),
-                ("client.reserved.memory", node.reserved_memory_mb),
+                (RESERVED_CPU, node.reserved_cpu_mhz),
+                (RESERVED_MEMORY, node.reserved_memory_mb),
             ] {
                 if number > 0 {
                     self.values.entry(key.to_owned()).or_insert(json!(number));
@@ -215,8 +219,8 @@ impl<'a> AgentCopy<'a> {
         }
 
         for (reserved, total, own_total) in [
-            ("client.reserved.cpu", Some(CPU), CLIENT_COMPUTE_MHZ),
-            ("client.reserved.memory", Some(MEMORY), CLIENT_MEMORY_MB),
+            (RESERVED_CPU, Some(CPU), CLIENT_COMPUTE_MHZ),
+            (RESERVED_MEMORY, Some(MEMORY), CLIENT_MEMORY_MB),
             ("client.reserved.disk", None, CLIENT_DISK_MB),
         ] {
             match total {
@@ -226,6 +230,19 @@ impl<'a> AgentCopy<'a> {
             }
             if self.number(reserved) > Some(u64::from(own_total / 2)) {
                 self.leave_out(reserved, Omission::Unusable(agent_config::SMALLER_CLIENTS));
+            }
+        }
+    }
+
+    /// Lets jobs use at least this many MHz and MiB.
+    pub fn enlarge(&mut self, [cpu, memory]: [u64; 2]) {
+        for (total, reserved, usual, needed) in [
+            (CPU, RESERVED_CPU, CLIENT_COMPUTE_MHZ, cpu),
+            (MEMORY, RESERVED_MEMORY, CLIENT_MEMORY_MB, memory),
+        ] {
+            let least = needed.saturating_add(self.number(reserved).unwrap_or(0));
+            if self.number(total).unwrap_or(usual.into()) < least {
+                self.values.insert(total.to_owned(), json!(least));
             }
         }
     }

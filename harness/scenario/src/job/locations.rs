@@ -1,6 +1,6 @@
 //! Where a job's file has the settings that decide how it survives a fault.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use rehearse_jobspec::jobspec::JobFileBlock;
 use rehearse_nomad::finding::FileLocation;
@@ -38,6 +38,9 @@ pub struct JobSettingLocations {
     /// What its tasks get in place of the real thing.
     #[serde(default)]
     pub substitutes: Vec<Substitute>,
+    /// The groups for which the cluster has production's room, so that their instances must find a node after a fault.
+    #[serde(default)]
+    pub groups_with_real_room: BTreeSet<String>,
     /// The file and its variables, as `nomad job run` sends them beside the job. They may contain secrets.
     #[serde(skip)]
     pub submission: serde_json::Value,

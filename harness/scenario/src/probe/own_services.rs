@@ -1,5 +1,6 @@
 //! Checks whether a user's job runs, and whether its services answer.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::net::Ipv4Addr;
 use std::time::Duration;
@@ -12,6 +13,7 @@ use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::spec::AgentName;
 use serde::Serialize;
+use serde_json::Value;
 
 use super::Probe;
 use super::allocations::in_words;
@@ -48,8 +50,16 @@ impl fmt::Display for OwnJobProbe {
 
 #[async_trait]
 impl Probe for OwnJobProbe {
-    async fn look(&self, _: &StepContext<'_>, agents: &AgentDirectory) -> PollOutcome<String> {
-        look_at_job(agents, &self.job, &self.expected).await
+    async fn look(
+        &self,
+        context: &StepContext<'_>,
+        agents: &AgentDirectory,
+    ) -> PollOutcome<String> {
+        let outcome = look_at_job(agents, &self.job, &self.expected).await;
+        if matches!(outcome, PollOutcome::Done(_)) {
+            answer!(context.record_unplaced(agents).await);
+        }
+        outcome
     }
 
     async fn evidence(&self, _: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
@@ -104,7 +114,8 @@ impl Probe for AnswersProbe {
     }
 }
 
-/// Checks that a job runs as its file says, as far as the clients without a fault allow it.
+/// Checks that a job runs as its file says, as far as the clients without a fault allow it. The diagnosis judges
+/// the instances that are missing.
 async fn look_at_job(
     agents: &AgentDirectory,
     job: &str,
@@ -140,7 +151,9 @@ async fn look_at_job(
                     .iter()
                     .filter(|alloc| alloc.task_group == *group)
                     .count();
-                let cannot_grow = has_faults && !is_busy && is_blocked(&evaluations, group);
+                let is_blocked =
+                    why_blocked(&evaluations).is_some_and(|why| why.contains_key(group));
+                let cannot_grow = has_faults && !is_busy && is_blocked;
                 match found {
                     _ if found == *count => {}
                     0 if cannot_grow => {
@@ -250,16 +263,16 @@ pub(crate) async fn is_dead(
     Ok(!ids.is_empty())
 }
 
-/// Returns whether the scheduler waits for a node that can run a group.
-fn is_blocked(evaluations: &[Evaluation], group: &str) -> bool {
+/// Returns the groups of a job for which the scheduler waits for a node, each with the metrics of its last attempt.
+pub(crate) fn why_blocked(evaluations: &[Evaluation]) -> Option<&BTreeMap<String, Value>> {
     let failed = evaluations
         .iter()
         .filter(|evaluation| !evaluation.failed_tg_allocs.is_empty());
-    let last = failed.max_by_key(|evaluation| evaluation.modify_index);
+    let last = failed.max_by_key(|evaluation| evaluation.modify_index)?;
     evaluations
         .iter()
         .any(|evaluation| evaluation.status == EvalStatus::Blocked)
-        && last.is_some_and(|last| last.failed_tg_allocs.contains_key(group))
+        .then_some(&last.failed_tg_allocs)
 }
 
 async fn pass_checks(

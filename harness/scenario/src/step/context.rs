@@ -96,6 +96,8 @@ pub(super) struct SharedState {
     /// Running workloads, each with its region if one was set by a step, and with the user's job that it watches.
     background: Vec<(Option<String>, Option<String>, RunningWorkload)>,
     pub dropped: BTreeMap<String, super::DroppedJob>,
+    /// By job and group.
+    pub unplaced: BTreeMap<(String, String), super::UnplacedGroup>,
     /// Whether a workload has failed that is not about one of the user's jobs.
     pub has_common_breach: bool,
     /// Whether a step has waited in vain while the servers answered.

@@ -79,6 +79,7 @@ mod table;
 mod throughout;
 mod time_scale;
 mod transfer;
+mod unplaced;
 mod upgrade;
 pub(crate) mod upgrade_check;
 mod wait;
@@ -126,6 +127,7 @@ pub use secret::Secret;
 pub(crate) use stop_allocations::StopAllocations;
 pub use submit::{Register, Submit};
 pub use syntax::{ArgumentDependency, BlockLabel, BlockLabelKind, ParsedStepBlock, StepSyntax};
+pub(crate) use unplaced::UnplacedGroup;
 pub use upgrade::Upgrade;
 
 // In the reference, the steps of a topic have this order.

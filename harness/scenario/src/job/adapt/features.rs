@@ -12,12 +12,15 @@ use rehearse_nomad::twin::OriginalCluster;
 use super::NomadVariables;
 use super::json::{field_texts, text};
 use super::provided::get;
+use super::requirement::NodeResource;
 
 /// What a cluster offers to jobs.
 #[derive(Clone, Debug, Default)]
 pub struct ClusterFeatures {
     /// Its ready clients.
     pub(super) nodes: Vec<Node>,
+    /// The MHz and MiB that clients keep from the scheduler, by their names.
+    pub(super) reserved: BTreeMap<String, [u64; 2]>,
     /// Its regions, beginning with that of the servers.
     pub(super) regions: Vec<String>,
     /// The names of the clients that have a host volume, by its name.
@@ -86,6 +89,7 @@ impl ClusterFeatures {
     /// Asks a server.
     pub async fn look(api: &Api) -> Result<Self, ApiError> {
         let (mut nodes, mut volumes) = (Vec::new(), BTreeMap::<_, BTreeSet<_>>::new());
+        let mut reserved = BTreeMap::new();
         for stub in api.nodes().await? {
             if stub.status != NodeStatus::Ready {
                 continue;
@@ -95,12 +99,19 @@ impl ClusterFeatures {
                 let clients = volumes.entry(name.clone()).or_default();
                 clients.insert(stub.name.clone());
             }
+            let kept = &whole["ReservedResources"];
+            let kept = [&kept["Cpu"]["CpuShares"], &kept["Memory"]["MemoryMB"]];
+            reserved.insert(
+                stub.name.clone(),
+                kept.map(|kept| kept.as_u64().unwrap_or(0)),
+            );
             nodes.push(to_agent_node(api.node(&stub.id).await?));
         }
         let own = api.agent_self_whole().await?;
         let region = own["config"]["Region"].as_str().unwrap_or("global");
         Ok(Self {
             nodes,
+            reserved,
             services: registered_services(api).await,
             regions: vec![region.to_owned()],
             volumes,
@@ -227,6 +238,16 @@ impl ClusterFeatures {
         self.nodes
             .iter()
             .any(|node| rehearse_jobspec::constraint::meets_constraint(constraint, node))
+    }
+
+    /// Returns how many MHz or MiB of a client the scheduler may use.
+    pub(super) fn capacity(&self, node: &Node, resource: NodeResource) -> Option<u64> {
+        let total = |attribute: &str| node.attributes.get(attribute)?.parse::<u64>().ok();
+        let [cpu, memory] = self.reserved.get(&node.name).copied().unwrap_or_default();
+        Some(match resource {
+            NodeResource::Cpu => total("cpu.totalcompute")?.saturating_sub(cpu),
+            NodeResource::Memory => (total("memory.totalbytes")? >> 20).saturating_sub(memory),
+        })
     }
 
     /// Returns the highest value of a numeric attribute on one client.

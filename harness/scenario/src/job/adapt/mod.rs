@@ -5,7 +5,8 @@
 //! clear what a result proves.
 //!
 //! `substitute.rs` lists what a task gets in place of the real thing.
-//! With `--like`, `real_nodes.rs` first asks the inventory whether production would take the job.
+//! With `--like`, `real_nodes.rs` first asks the inventory whether production would take the job, and `room.rs`
+//! whether the twin can judge its room.
 
 mod addresses;
 mod assumption;
@@ -33,6 +34,7 @@ pub(crate) mod provided;
 pub(crate) mod queries;
 mod real_nodes;
 mod requirement;
+mod room;
 mod services;
 mod shape;
 mod sizes;
@@ -112,6 +114,8 @@ pub struct FittedJob {
     pub changes: Changes,
     /// Tasks that are replaced by the built-in workload, e.g. `web.server`.
     pub stand_ins: Vec<String>,
+    /// The groups whose clients on a twin are the nodes that they have in production.
+    pub(crate) on_real_nodes: BTreeSet<String>,
 }
 
 impl FittedJob {
@@ -263,6 +267,7 @@ fn canonical_json(job: &types::Job) -> Value {
 /// Adapts a job in the API's format to a cluster.
 fn fit(mut job: Value, mut changes: Changes, features: &ClusterFeatures) -> FittedJob {
     let (written, mut stand_ins) = (job.clone(), Vec::new());
+    let mut on_real_nodes = BTreeSet::new();
     real_nodes::check(&written, &features.production, &mut changes);
     let features = &*volumes::of_twin(&written, features);
     containers::resolve_images(&mut job);
@@ -283,7 +288,9 @@ fn fit(mut job: Value, mut changes: Changes, features: &ClusterFeatures) -> Fitt
         tasks::pass_ports(group, &written_group, &replaced);
         let host_volumes = volumes::fit(group, features, &mut changes);
         let with_volumes = volumes::clients_of_twin(&host_volumes, &eligible);
-        places::fit_group(group, &written, &with_volumes, &mut changes);
+        if places::fit_group(group, &written, &with_volumes, &mut changes) {
+            on_real_nodes.insert(text(group, "Name").to_owned());
+        }
         volumes::bind_to_clients(group, (&whole, &host_volumes), &eligible, &mut changes);
         malformed::restore(group, &written_group);
         let name = text(group, "Name");
@@ -294,6 +301,7 @@ fn fit(mut job: Value, mut changes: Changes, features: &ClusterFeatures) -> Fitt
         written,
         changes,
         stand_ins,
+        on_real_nodes,
     }
 }
 

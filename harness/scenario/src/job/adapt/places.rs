@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use super::constraints::{self, GROUP_WIDE};
 use super::json::{list, list_mut, remove_fields, strings, text, text_or};
-use super::{Assumption, Changes, ClusterFeatures, JobSettingPath, queries, sizes};
+use super::{Assumption, Changes, ClusterFeatures, JobSettingPath, queries, room, sizes};
 
 impl ClusterFeatures {
     /// Forgets clients on which the jobs will not run.
@@ -193,13 +193,13 @@ fn fit_datacenters(job: &mut Value, features: &ClusterFeatures, changes: &mut Ch
 }
 
 /// Removes requirements that no client of the job satisfies: constraints of the group and its tasks, and
-/// resources that no client has.
+/// resources that no client has. Returns whether its clients are the nodes that it has in production.
 pub(super) fn fit_group(
     group: &mut Value,
     written: &Value,
     features: &ClusterFeatures,
     changes: &mut Changes,
-) {
+) -> bool {
     let place = text(group, "Name").to_owned();
     let mut eligible = features.clone();
     constraints::fit(group, &place, &mut eligible, changes);
@@ -207,6 +207,7 @@ pub(super) fn fit_group(
         let of_task = format!("{place}.{}", text(task, "Name"));
         constraints::fit(task, &of_task, &mut eligible, changes);
     }
-    let features = &eligible;
-    sizes::fit(group, written, features, changes);
+    let is_on_real_nodes = room::is_as_in_production(written, &place, &eligible);
+    sizes::fit(group, written, &eligible, is_on_real_nodes, changes);
+    is_on_real_nodes
 }

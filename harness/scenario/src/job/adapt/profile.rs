@@ -8,7 +8,7 @@ use super::services::uses_of_consul;
 use super::{queries, upstreams};
 
 /// Nomad's default for a task's `memory`.
-const DEFAULT_MEMORY_MB: u64 = 300;
+pub(super) const DEFAULT_MEMORY_MB: u64 = 300;
 
 /// What a job's file promises and needs. This decides which runs the job gets, and what its cluster has.
 #[derive(Clone, Debug, Default)]

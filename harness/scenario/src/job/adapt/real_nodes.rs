@@ -1,34 +1,35 @@
 //! With `--like`, decides whether production would place a job. It asks all nodes of the inventory, because the twin
 //! has only a few of them, and lacks some of their properties. What they answer is no assumption any more.
+//!
+//! How many instances fit on a node is left to Nomad's scheduler: see `room.rs`.
 
-use std::collections::BTreeMap;
-
-use rehearse_nomad::agent_config::{CLIENT_COMPUTE_MHZ, CLIENT_MEMORY_MB};
 use rehearse_nomad::client::DEFAULT_NAMESPACE;
 use rehearse_nomad::escape;
 use rehearse_nomad::twin::{NodeGroup, OriginalCluster, Twin};
 use serde_json::Value;
 
 use super::json::{all_tasks, count, list, text};
-use super::requirement::{NodeRequirement, NodeResource, SHOWN_VALUES, Suitability};
+use super::requirement::{NodeRequirement, SHOWN_VALUES, Suitability};
 use super::shape::MAX_CLIENTS;
-use super::sizes::{canaries, has_distinct_hosts};
+use super::sizes::{canaries, has_distinct_hosts, instances_at_once};
 use super::{Assumption, Changes, JobSettingPath, ProductionFacts, queries};
 use crate::lists::{first_few, quoted};
 use crate::plural::counted;
 
 /// What production's nodes say to one group of a job.
-struct Placement<'a> {
+pub(super) struct Placement<'a> {
     original: &'a OriginalCluster,
     job: &'a Value,
-    group: &'a Value,
+    pub group: &'a Value,
     requirements: Vec<(JobSettingPath, NodeRequirement<'a>)>,
     /// The indexes of the node groups that may meet all requirements before `unmet`.
-    candidates: Vec<usize>,
+    pub candidates: Vec<usize>,
     /// Describes the requirements that have ruled out other nodes.
     filters: Vec<String>,
     /// The index of the first requirement that no candidate meets.
     unmet: Option<usize>,
+    /// Whether an option of the user has answered a requirement, which is then not among `requirements`.
+    is_overridden: bool,
 }
 
 /// Records why production would not place a job, and the assumptions that its inventory makes unnecessary.
@@ -41,7 +42,7 @@ pub(super) fn check(job: &Value, production: &ProductionFacts, changes: &mut Cha
     for placement in Placement::of_job(job, original, production) {
         let mistake = placement
             .unmet_requirement()
-            .or_else(|| placement.lack_of_room(production));
+            .or_else(|| placement.lack_of_nodes(production));
         let has_mistake = mistake.is_some();
         // A node that was not read may take it.
         if has_mistake && original.unread_clients > 0 {
@@ -106,7 +107,7 @@ fn remedy(fact: Option<String>) -> String {
 
 impl ProductionFacts {
     /// Returns the inventory, unless the job also runs in regions that it does not cover.
-    fn inventory_for(&self, job: &Value) -> Option<&OriginalCluster> {
+    pub(super) fn inventory_for(&self, job: &Value) -> Option<&OriginalCluster> {
         let original = self.original.as_deref();
         original.filter(|_| !job["Multiregion"].is_object())
     }
@@ -141,7 +142,7 @@ impl ProductionFacts {
 }
 
 impl<'a> Placement<'a> {
-    fn of_job(
+    pub fn of_job(
         job: &'a Value,
         original: &'a OriginalCluster,
         production: &ProductionFacts,
@@ -152,11 +153,13 @@ impl<'a> Placement<'a> {
                 continue;
             }
             let mut requirements = NodeRequirement::of_group(job, group);
+            let written = requirements.len();
             requirements.retain(|(_, requirement)| !production.overrides(requirement));
             let mut placement = Self {
                 original,
                 job,
                 group,
+                is_overridden: requirements.len() < written,
                 requirements,
                 candidates: (0..original.groups.len()).collect(),
                 filters: Vec::new(),
@@ -185,8 +188,26 @@ impl<'a> Placement<'a> {
         }
     }
 
-    fn nodes(&self) -> impl Iterator<Item = &NodeGroup> {
+    pub fn nodes(&self) -> impl Iterator<Item = &NodeGroup> {
         self.candidates.iter().map(|at| &self.original.groups[*at])
+    }
+
+    /// Returns whether the candidates are known to be the nodes that can take the group, and no others. An inventory
+    /// lacks their drivers only if it has nothing but their configuration.
+    pub fn is_exact(&self) -> bool {
+        let is_met = |(_, requirement): &(_, NodeRequirement<'_>)| {
+            let is_suitable = |nodes| requirement.suitability(nodes) == Suitability::Suitable;
+            matches!(requirement, NodeRequirement::Driver(_)) || self.nodes().all(is_suitable)
+        };
+        !self.is_overridden
+            && self.unmet.is_none()
+            && self.original.unread_clients == 0
+            && self.requirements.iter().all(is_met)
+    }
+
+    /// Returns whether no node takes the group, so that its job is not registered.
+    pub fn is_impossible(&self) -> bool {
+        self.unmet.is_some() && self.original.unread_clients == 0
     }
 
     fn is_certain(&self, requirement: &NodeRequirement<'_>) -> bool {
@@ -232,12 +253,8 @@ impl<'a> Placement<'a> {
         Some((setting_path.clone(), why))
     }
 
-    /// Returns how many instances run at the same time. Those of batch jobs may wait for each other.
     fn instances(&self) -> usize {
-        if !matches!(text(self.job, "Type"), "" | "service") {
-            return 1;
-        }
-        count(self.group).saturating_add(canaries(self.group))
+        instances_at_once(self.job, self.group)
     }
 
     fn why_one_per_node(&self) -> Option<String> {
@@ -249,27 +266,10 @@ impl<'a> Placement<'a> {
         Some(format!("the static port {}", port["Value"]))
     }
 
-    /// Returns how many instances fit on one of these nodes if nothing else runs there.
-    fn room_on(&self, nodes: &NodeGroup) -> usize {
-        if self.why_one_per_node().is_some() {
-            return 1;
-        }
-        let mut room = u64::MAX;
-        for (_, requirement) in &self.requirements {
-            if let NodeRequirement::Resource(resource, amount) = requirement
-                && let Some(capacity) = resource.capacity(nodes)
-            {
-                room = room.min(capacity.checked_div(*amount).unwrap_or(u64::MAX));
-            }
-        }
-        usize::try_from(room).unwrap_or(usize::MAX)
-    }
-
-    fn lack_of_room(&self, production: &ProductionFacts) -> Option<(JobSettingPath, String)> {
-        let rooms = self
-            .nodes()
-            .map(|nodes| self.room_on(nodes).saturating_mul(nodes.size));
-        let room = rooms.fold(0, usize::saturating_add);
+    /// Finds a group that needs a node for each instance. A twin lowers its count, so no scheduler would see that.
+    fn lack_of_nodes(&self, production: &ProductionFacts) -> Option<(JobSettingPath, String)> {
+        let limit = self.why_one_per_node()?;
+        let room: usize = self.nodes().map(|nodes| nodes.size).sum();
         let fact = format!("instances={}", self.instances());
         if room >= self.instances() || production.facts.contains(&fact) {
             return None;
@@ -284,35 +284,12 @@ impl<'a> Placement<'a> {
             let owner = if is_inherited { "" } else { name };
             setting_path = JobSettingPath::new(owner, "update.canary");
         }
-        let limit = match self.why_one_per_node() {
-            Some(why) => format!("one on each node, because of {why}"),
-            None => "because of its `cpu` or `memory`".to_owned(),
-        };
         let why = format!(
-            "`{}` cannot place {wanted} of the group `{name}`: {} have room for {room} ({limit}){}",
+            "`{}` cannot place {wanted} of the group `{name}`: {} have room for {room} (one on each node, because of {limit}){}",
             self.original.source,
             self.describe_nodes(),
             remedy(Some(fact))
         );
         Some((setting_path, why))
     }
-}
-
-/// Returns the settings that enlarge a twin's clients, if one of them is too small for `needed` MHz and MiB. The jobs
-/// have fewer nodes here than in production.
-pub(super) fn larger_clients(clients: &[&NodeGroup], needed: [u64; 2]) -> BTreeMap<String, String> {
-    let usual = [
-        (NodeResource::Cpu, CLIENT_COMPUTE_MHZ),
-        (NodeResource::Memory, CLIENT_MEMORY_MB),
-    ];
-    let mut settings = BTreeMap::new();
-    for ((resource, usual), needed) in usual.into_iter().zip(needed) {
-        let capacity = |nodes| resource.capacity(nodes).unwrap_or(u64::from(usual));
-        if clients.iter().any(|nodes| capacity(nodes) < needed) {
-            let withheld = clients.iter().map(|nodes| resource.withheld(nodes)).max();
-            let total = needed.saturating_add(withheld.unwrap_or(0));
-            settings.insert(resource.setting().to_owned(), total.to_string());
-        }
-    }
-    settings
 }

@@ -172,7 +172,7 @@ fn what_the_nodes_have_is_neither_assumed_nor_untested() {
 fn a_job_that_no_node_takes_has_a_mistake_at_its_setting() {
     let features = cluster(&inventory());
     #[rustfmt::skip]
-    let cases: [(&str, String, &[&str]); 12] = [
+    let cases: [(&str, String, &[&str]); 11] = [
         ("\"eu\"", "\"ue\"".into(), &["datacenters: ", "its nodes have `eu`, `us`", "--fact datacenter=ue"]),
         ("# job", "node_pool = \"ci\"".into(), &["node_pool: ", "with the datacenter `eu` have `default`"]),
         ("# job", "namespace = \"shpo\"".into(), &["namespace: ", "only `default`, `shop`"]),
@@ -184,7 +184,6 @@ fn a_job_that_no_node_takes_has_a_mistake_at_its_setting() {
         ("# task", with_second_task(""), &["resources.memory: ", "`memory = 18000`"]),
         ("# group", format!("count = 5\n{STATIC_PORT}"), &["g.count: ", "room for 4", "static port 2222"]),
         ("# group", format!("{VOLUME}{STATIC_PORT}{CANARY}"), &["g.update.canary: ", "`packages` have room for 1"]),
-        ("# group", "count = 300".into(), &["g.count: ", "room for 212", "--fact instances=300"]),
     ];
     for (part, text, expected) in cases {
         let mut all = objections(&fitted(part, &text, &features));
@@ -246,7 +245,7 @@ fn the_users_options_win_over_the_inventory() {
         0
     );
     assert_eq!(
-        mistakes("count = 300", |given| given
+        mistakes(&format!("count = 300\n{STATIC_PORT}"), |given| given
             .facts
             .push("instances=300".into())),
         0
@@ -289,7 +288,7 @@ fn a_canary_that_has_a_node_in_production_does_not_wait_for_a_client() {
 }
 
 #[test]
-fn a_twin_gets_the_clients_that_a_job_can_use_and_room_for_it() {
+fn a_twin_gets_the_clients_that_a_job_can_use() {
     let production = cluster(&inventory()).production;
     let twin_for = |file: &ParsedJobFile| {
         let mut twin = twin(&inventory());
@@ -310,13 +309,75 @@ fn a_twin_gets_the_clients_that_a_job_can_use_and_room_for_it() {
         classes("# group", &format!("count = 3\n{STATIC_PORT}{CANARY}")),
         "app app app app"
     );
+}
 
-    let large = file("# task", &memory(12000));
+/// Returns the memory of each client of a twin for these jobs.
+fn memory_of_clients(files: &[&ParsedJobFile], clients: u16) -> Vec<String> {
+    let mut twin = twin(&inventory());
+    let production = cluster(&inventory()).production;
+    production.make_room(files, &mut twin, clients);
     let mut spec = ClusterSpec::new("twin", Arch::Amd64);
-    ClusterShape::of_twin([&large].into_iter(), &twin_for(&large), 2).apply(&mut spec, true);
-    assert_eq!(
-        json!(spec.set),
-        json!({ "client.memory_total_mb": "24000" })
-    );
-    assert!(spec.agent_settings.is_empty());
+    (spec.servers, spec.clients) = (0, clients);
+    let agents = twin.agent_settings(&spec).into_values();
+    agents
+        .map(|settings| settings["client.memory_total_mb"].clone())
+        .collect()
+}
+
+#[test]
+fn clients_grow_only_for_a_job_that_has_more_nodes_in_production() {
+    let large = file("# task", &memory(12000));
+    // The second client is the builder, on which the job cannot run.
+    assert_eq!(memory_of_clients(&[&large], 3), ["25000", "17000", "25000"]);
+    assert_eq!(memory_of_clients(&[&large], 5), ["17000"; 5]);
+}
+
+/// Returns a cluster whose clients are the first nodes in `eu`, with this much memory.
+fn copies(clients: usize, memory_mb: u64) -> ClusterFeatures {
+    let mut features = cluster(&inventory());
+    let mut node = features.nodes[0].clone();
+    (node.datacenter, node.node_class) = ("eu".to_owned(), "app".to_owned());
+    for (name, value) in [
+        ("cpu.totalcompute", 9000),
+        ("memory.totalbytes", memory_mb << 20),
+    ] {
+        node.attributes.insert(name.to_owned(), value.to_string());
+    }
+    features.reserved.insert(node.name.clone(), [0, 1000]);
+    features.nodes = vec![node; clients];
+    features
+}
+
+#[test]
+fn room_is_judged_only_on_as_many_clients_of_the_same_size() {
+    let is_judged = |text: &str, features: &ClusterFeatures| {
+        let job = fitted("# group", text, features);
+        let note = features.production.untested_room([&job].into_iter());
+        let is_judged = !job.groups_with_real_room().is_empty();
+        assert_eq!(note.unwrap().text.contains("`app`"), !is_judged);
+        is_judged
+    };
+    assert!(is_judged("count = 4", &copies(4, 17000)));
+    assert!(!is_judged("count = 4", &copies(3, 17000)));
+    assert!(!is_judged("count = 4", &copies(5, 17000)));
+    assert!(!is_judged("count = 4", &copies(4, 34000)));
+    let hidden = constraint("meta.role", "=", "web");
+    assert!(!is_judged(&hidden, &copies(4, 17000)));
+}
+
+#[test]
+fn a_group_shrinks_only_if_it_does_not_fit_on_clients_that_are_not_productions() {
+    let memory_for = |count: u64, mib: u64, features: &ClusterFeatures| {
+        let text = JOB.replace("# group", &format!("count = {count}"));
+        let text = text.replace("# task", &memory(mib));
+        let job = read(&text, &Values::default()).unwrap().fitted(features);
+        job.job["TaskGroups"][0]["Tasks"][0]["Resources"]["MemoryMB"].clone()
+    };
+    let mut plain = copies(4, 17000);
+    assert_eq!(memory_for(5, 12000, &plain), 12000);
+
+    plain.production.original = None;
+    assert_eq!(memory_for(4, 16000, &plain), 16000);
+    assert_eq!(memory_for(4, 16001, &plain), 8000);
+    assert_eq!(memory_for(5, 12000, &plain), 8000);
 }

@@ -11,12 +11,16 @@ use serde_json::Value;
 use super::constraints::{self, of_single_node};
 use super::json::{blocks, group_and_tasks, list, strings, tasks, text};
 use super::places::{allows_datacenter, pool_or_default};
+use super::profile::DEFAULT_MEMORY_MB;
 use super::shape::client_setting;
 use super::{Assumption, JobSettingPath};
 use crate::lists::first_few;
 
 /// How many of the nodes' values a message shows.
 pub(super) const SHOWN_VALUES: usize = 8;
+
+/// Nomad's default for a task's `cpu`.
+const DEFAULT_CPU_MHZ: u64 = 100;
 
 pub(super) enum NodeRequirement<'j> {
     Datacenters(Vec<&'j str>),
@@ -76,7 +80,7 @@ impl NodeResource {
     }
 
     /// Returns the agent's setting for its total.
-    pub(super) fn setting(self) -> &'static str {
+    fn setting(self) -> &'static str {
         match self {
             Self::Cpu => "client.cpu_total_compute",
             Self::Memory => "client.memory_total_mb",
@@ -91,22 +95,17 @@ impl NodeResource {
         }
     }
 
-    /// Returns how much of it one of these nodes keeps from the scheduler.
-    pub(super) fn withheld(self, nodes: &NodeGroup) -> u64 {
-        let reserved = nodes.setting(&format!("client.reserved.{}", self.name()));
-        reserved.and_then(Value::as_u64).unwrap_or(0)
-    }
-
     fn of_task(self, task: &Value) -> u64 {
-        let field = match self {
-            Self::Cpu => "CPU",
-            Self::Memory => "MemoryMB",
-        };
-        task["Resources"][field].as_u64().unwrap_or(0)
+        let resources = &task["Resources"];
+        match self {
+            Self::Cpu if resources["Cores"].as_u64() > Some(0) => 0,
+            Self::Cpu => resources["CPU"].as_u64().unwrap_or(DEFAULT_CPU_MHZ),
+            Self::Memory => resources["MemoryMB"].as_u64().unwrap_or(DEFAULT_MEMORY_MB),
+        }
     }
 
     /// Returns what Nomad reserves for one instance. Tasks that never run at the same time share their resources.
-    fn of_instance(self, group: &Value) -> u64 {
+    pub(super) fn of_instance(self, group: &Value) -> u64 {
         let (mut sidecars, mut prestart, mut main, mut poststop) = (0_u64, 0, 0, 0);
         for task in list(group, "Tasks") {
             let lifecycle = &task["Lifecycle"];

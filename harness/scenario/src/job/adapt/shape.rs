@@ -5,11 +5,9 @@ use std::collections::BTreeMap;
 use rehearse_jobspec::types::{Constraint, Job, Resources, TaskGroup};
 use rehearse_nomad::agent_config::{CLIENT_COMPUTE_MHZ, CLIENT_MEMORY_MB};
 use rehearse_nomad::spec::{AgentName, ClusterSpec, DEFAULT_DATACENTER, Role};
-use rehearse_nomad::twin::Twin;
 
 use super::ParsedJobFile;
 use super::places::{allows_datacenter, pool_or_default};
-use super::real_nodes::larger_clients;
 
 /// The setting of a client's node pool.
 const NODE_POOL: &str = "client.node_pool";
@@ -46,19 +44,6 @@ impl ClusterShape {
         Self {
             places: required_places(&jobs),
             settings: client_size(&jobs),
-        }
-    }
-
-    /// Returns the shape for a twin with this many clients. The inventory decides all but their size.
-    pub fn of_twin<'f>(
-        files: impl Iterator<Item = &'f ParsedJobFile>,
-        twin: &Twin,
-        clients: u16,
-    ) -> Self {
-        let jobs = Vec::from_iter(files.filter_map(ParsedJobFile::job_despite_errors));
-        Self {
-            places: Vec::new(),
-            settings: larger_clients(&twin.clients(clients), needed_cpu_and_memory(&jobs)),
         }
     }
 
@@ -132,7 +117,7 @@ fn client_size(jobs: &[Job]) -> BTreeMap<String, String> {
     settings
 }
 
-fn needed_cpu_and_memory(jobs: &[Job]) -> [u64; 2] {
+pub(super) fn needed_cpu_and_memory(jobs: &[Job]) -> [u64; 2] {
     [
         needed(jobs, |task| u64::try_from(task.cpu).ok()),
         needed(jobs, |task| u64::try_from(task.memory_mb).ok()),

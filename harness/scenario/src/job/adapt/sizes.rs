@@ -3,7 +3,8 @@
 use rehearse_nomad::agent_config::{CLIENT_COMPUTE_MHZ, CLIENT_MEMORY_MB};
 use serde_json::{Value, json};
 
-use super::json::{list, list_mut, remove_fields, text};
+use super::json::{count, list, list_mut, remove_fields, text};
+use super::requirement::NodeResource;
 use super::{Assumption, Changes, ClusterFeatures, FittedJob, JobSettingPath};
 
 /// How many clients a cluster has by default.
@@ -20,6 +21,7 @@ const DISK_SHARE: u64 = 10;
 const MHZ_PER_CORE: u64 = 1000;
 
 struct Resource {
+    of_node: NodeResource,
     /// Its name in the API.
     field: &'static str,
     /// Its name in job files.
@@ -32,6 +34,7 @@ struct Resource {
 }
 
 const CPU: Resource = Resource {
+    of_node: NodeResource::Cpu,
     field: "CPU",
     name: "cpu",
     unit: "MHz",
@@ -39,6 +42,7 @@ const CPU: Resource = Resource {
     usual: CLIENT_COMPUTE_MHZ,
 };
 const MEMORY: Resource = Resource {
+    of_node: NodeResource::Memory,
     field: "MemoryMB",
     name: "memory",
     unit: "MiB",
@@ -76,19 +80,31 @@ impl FittedJob {
     }
 }
 
-/// `features` has only the clients that can run the group.
+/// `features` has only the clients that can run the group. With `is_on_real_nodes`, these are as in production, so what
+/// does not fit must not be made to.
 pub(super) fn fit(
     group: &mut Value,
     written: &Value,
     features: &ClusterFeatures,
+    is_on_real_nodes: bool,
     changes: &mut Changes,
 ) {
     limit_count(group, written, features, changes);
     limit_disk(group, features, changes);
     replace_cores(group, features, changes);
-    limit_resources(group, CPU, features.highest("cpu.totalcompute"), changes);
-    let memory_mib = features.highest("memory.totalbytes") >> 20;
-    limit_resources(group, MEMORY, memory_mib, changes);
+    if !is_on_real_nodes {
+        let instances = instances_at_once(written, group);
+        limit_resources(group, CPU, instances, features, changes);
+        limit_resources(group, MEMORY, instances, features, changes);
+    }
+}
+
+/// Returns how many instances of a group run at the same time. Those of batch jobs may wait for each other.
+pub(super) fn instances_at_once(job: &Value, group: &Value) -> usize {
+    if !matches!(text(job, "Type"), "" | "service") {
+        return 1;
+    }
+    count(group).saturating_add(canaries(group))
 }
 
 /// Limits the count to the number of clients if each client can only run one instance.
@@ -228,9 +244,16 @@ fn replace_cores(group: &mut Value, features: &ClusterFeatures, changes: &mut Ch
     }
 }
 
-/// Reduces the resources of a group's tasks if the largest client does not have enough.
-fn limit_resources(group: &mut Value, resource: Resource, most: u64, changes: &mut Changes) {
+/// Reduces the resources of a group's tasks if this many instances do not fit on the clients.
+fn limit_resources(
+    group: &mut Value,
+    resource: Resource,
+    instances: usize,
+    features: &ClusterFeatures,
+    changes: &mut Changes,
+) {
     let Resource {
+        of_node,
         field,
         name,
         unit,
@@ -239,13 +262,17 @@ fn limit_resources(group: &mut Value, resource: Resource, most: u64, changes: &m
     } = resource;
     let requested = |task: &Value| task["Resources"][field].as_u64().unwrap_or(0);
     let sum: u64 = list(group, "Tasks").iter().map(requested).sum();
+    let nodes = features.nodes.iter();
+    let capacities = nodes.filter_map(|node| features.capacity(node, of_node));
+    let needed = of_node.of_instance(group).max(1);
+    let room: u64 = capacities.clone().map(|capacity| capacity / needed).sum();
     // Only half of the client is used, so that there is space for other jobs and for a replacement.
-    let share = most / 2;
+    let share = capacities.max().unwrap_or(u64::MAX) / 2;
     let largest = super::json::tasks(group).max_by_key(|(_, task)| requested(task));
     let setting_path = largest
         .map(|(task, _)| task.join("resources").join(name))
         .unwrap_or_default();
-    if sum <= share {
+    if room >= instances as u64 || sum <= share {
         if sum > u64::from(usual) {
             changes.assume(setting_path, Assumption::Size(name, sum), "");
         }

@@ -373,7 +373,7 @@ pub(super) fn unplaced(seen: &RunObservations) -> impl Iterator<Item = Diagnosis
 }
 
 /// Returns the settings that ask for what the scheduler lacks. It names that only in a text.
-fn limiting_settings(job: &ScenarioJob, group: &str, why: &str) -> RunFinding {
+pub(super) fn limiting_settings(job: &ScenarioJob, group: &str, why: &str) -> RunFinding {
     const SETTINGS: [(&str, &str); 10] = [
         ("node.unique", "constraint"),
         ("port", "static"),

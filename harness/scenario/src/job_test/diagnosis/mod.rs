@@ -19,6 +19,7 @@ mod observe;
 mod observed;
 pub(crate) mod reporting;
 mod requests;
+mod room;
 mod stages;
 mod unready;
 mod untested;
@@ -349,6 +350,7 @@ pub(crate) fn diagnose(seen: &RunObservations) -> Vec<Diagnosis> {
     findings.extend(symptoms);
     findings.extend(crashes::failed_deployments(seen));
     findings.extend(unplaced().filter(|_| !seen.hits.is_empty()));
+    findings.extend(room::unplaced_in_faults(seen, &findings));
     findings.extend(lost);
     for group in &groups {
         if let Some(why) = crashes::failed_reload(group) {

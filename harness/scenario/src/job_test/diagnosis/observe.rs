@@ -18,7 +18,7 @@ use crate::probe::http::{HttpProbeFailure, TaskPort};
 use crate::probe::own_services::ask_all;
 use crate::probe::{Condition, HttpCheck, service};
 use crate::report::allocations::{ReportedAllocation, hide_secrets};
-use crate::step::{Check, CheckPhase, DroppedJob, Step, StepContext};
+use crate::step::{Check, CheckPhase, DroppedJob, Step, StepContext, UnplacedGroup};
 use crate::workload::ServiceLoadResult;
 
 /// Stops that begin within this time of each other count as one event.
@@ -34,6 +34,9 @@ pub(crate) struct RunObservations {
     pub(super) deployments: Vec<Deployment>,
     /// Those of the jobs for which the failed step has waited.
     pub(super) evaluations: Vec<Evaluation>,
+    /// The groups that have lacked instances during a fault.
+    #[serde(default)]
+    pub(super) unplaced: Vec<UnplacedGroup>,
     pub(super) wrong_answers: Vec<WrongAnswer>,
     /// By the ID of the allocation.
     #[serde(default)]
@@ -129,6 +132,7 @@ async fn look_at_jobs(
 ) {
     seen.hits = hits(&context.recorder.timeline());
     seen.sent = context.losses.take();
+    seen.unplaced = context.unplaced_groups();
     let agents = &context.agents;
     for job in &scenario_jobs.jobs {
         let deployments = agents.ask(|api| async move { api.job_deployments(&job.id).await });
