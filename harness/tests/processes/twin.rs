@@ -116,7 +116,7 @@ async fn add_objects(cluster: &Cluster) {
         ),
         (
             "node/pool/idle",
-            json!({ "Name": "idle", "Description": "no nodes" }),
+            json!({ "Name": "idle", "Description": "no nodes", "Meta": { "team": "b" } }),
         ),
         (
             "operator/scheduler/configuration",
@@ -140,6 +140,21 @@ fn add_addresses(inventory: &mut Value, address: &str) {
         settings["vault.enabled"] = json!(true);
         settings["vault.address"] = json!(format!("http://{address}"));
         settings["telemetry.statsite_address"] = json!(address);
+    }
+}
+
+/// What only Nomad Enterprise stores, and what no Nomad lets a twin write.
+const POOL_SETTINGS: [(&str, &str); 2] = [
+    (
+        "node_pool.idle.SchedulerConfiguration.SchedulerAlgorithm",
+        "spread",
+    ),
+    ("node_pool.default.NodeIdentityTTL", "1h0m0s"),
+];
+
+fn add_pool_settings(inventory: &mut Value) {
+    for (key, value) in POOL_SETTINGS {
+        inventory["inventory"]["cluster"][key] = json!(value);
     }
 }
 
@@ -167,6 +182,7 @@ async fn a_twin_on_nomad_itself_differs_only_as_it_says_and_contacts_nothing() {
         65536
     );
     add_addresses(&mut inventory, &listener.local_addr().unwrap().to_string());
+    add_pool_settings(&mut inventory);
     std::fs::write(folder.join("edited.json"), inventory.to_string()).unwrap();
 
     let mut up = sandbox.rehearse(&["up", "twin", "--like=edited.json", "--engine=binary"]);
@@ -193,6 +209,10 @@ async fn a_twin_on_nomad_itself_differs_only_as_it_says_and_contacts_nothing() {
     ];
     assert_eq!(keys, expected, "{comparison}");
     assert!(expected.iter().all(|key| notes.contains(key)), "{notes}");
+    for key in POOL_SETTINGS.map(|(key, _)| key) {
+        assert!(notes.contains(key), "{key}: {notes}");
+    }
+    assert!(!notes.contains("node_pool.all"), "{notes}");
     assert!(![out, notes, log, comparison].concat().contains(SECRET));
     sandbox.assert_nothing_left().await;
 }

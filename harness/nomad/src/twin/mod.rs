@@ -8,6 +8,7 @@ mod clients;
 mod objects;
 mod omissions;
 mod original;
+mod pools;
 mod room;
 mod settings;
 

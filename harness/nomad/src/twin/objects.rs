@@ -2,12 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use futures::future::Either;
 use futures::{StreamExt as _, stream};
 use serde_json::{Value, json};
 
 use super::allowed::Form;
 use super::omissions::{Omission, Omissions};
 use super::original::Settings;
+use super::pools;
 use crate::client::{Api, ApiError, Query, segment};
 use crate::setting::SettingPath;
 
@@ -106,34 +108,42 @@ impl StoredObjects {
         }
 
         let mut writes = Vec::new();
-        for (kind, path) in [("namespace", "namespace"), ("node_pool", "node/pool")] {
-            for (position, name) in self.names(kind).into_iter().enumerate() {
-                let object = format!("{kind}.{name}");
-                // Nomad does not let anybody change these.
-                if ["node_pool.all", "node_pool.default"].contains(&object.as_str()) {
-                    continue;
-                }
-                if position >= OBJECTS_MAX {
-                    omissions.add(Omission::Unusable("there are too many"), object);
-                    continue;
-                }
-                let mut body = self.body(&object, omissions);
-                if kind == "namespace" && self.allow_stand_ins(&name, &mut body) {
-                    omissions.add(Omission::Own, format!("{object}.Capabilities"));
-                }
-                let path = format!("{path}/{}", segment(&name));
-                body["Name"] = json!(name);
-                writes
-                    .push(async move { api.post_value(&path, &body).await.err().map(|_| object) });
+        for name in self.names_to_copy("namespace", omissions) {
+            let object = format!("namespace.{name}");
+            let mut body = self.body(&object, omissions);
+            if self.allow_stand_ins(&name, &mut body) {
+                omissions.add(Omission::Own, format!("{object}.Capabilities"));
             }
+            let path = format!("namespace/{}", segment(&name));
+            body["Name"] = json!(name);
+            writes.push(Either::Left(async move {
+                let refusal = api.post_value(&path, &body).await.err();
+                Vec::from_iter(refusal.map(|_| (Omission::Refused, object)))
+            }));
+        }
+        for name in self.names_to_copy("node_pool", omissions) {
+            let mut body = self.body(&format!("node_pool.{name}"), omissions);
+            body["Name"] = json!(name);
+            writes.push(Either::Right(async move {
+                pools::write(api, &name, body).await
+            }));
         }
 
         let mut outcomes = stream::iter(writes).buffer_unordered(WRITES_AT_ONCE);
-        while let Some(outcome) = outcomes.next().await {
-            if let Some(object) = outcome {
-                omissions.add(Omission::Refused, object);
+        while let Some(missing) = outcomes.next().await {
+            for (omission, key) in missing {
+                omissions.add(omission, key);
             }
         }
+    }
+
+    fn names_to_copy(&self, kind: &str, omissions: &mut Omissions) -> Vec<String> {
+        let mut names = Vec::from_iter(self.names(kind));
+        for name in names.split_off(names.len().min(OBJECTS_MAX)) {
+            let why = Omission::Unusable("there are too many");
+            omissions.add(why, format!("{kind}.{name}"));
+        }
+        names
     }
 
     async fn write_configuration(
@@ -184,13 +194,20 @@ impl StoredObjects {
     /// Returns a namespace or a node pool, without its name.
     fn body(&self, object: &str, omissions: &mut Omissions) -> Value {
         let mut body = json!({});
+        let pool = object.strip_prefix("node_pool.");
         for (field, stored) in self.fields(object) {
             let key = format!("{object}.{field}");
             let (block, name) = field.split_once('.').unwrap_or((field, ""));
             let value = match (block, name) {
                 _ if SettingPath::parse(&key).is_secret() => Err(Omission::Secret),
+                // It is Nomad's own.
+                ("Description", "") if pool.is_some_and(pools::is_built_in) => continue,
                 ("Description", "") => Form::Text.convert(stored),
                 ("NodeIdentityTTL", "") => Form::Duration.convert(stored),
+                ("SchedulerConfiguration", "SchedulerAlgorithm") => Form::Text.convert(stored),
+                ("SchedulerConfiguration", "MemoryOversubscriptionEnabled") => {
+                    Form::Flag.convert(stored)
+                }
                 ("Meta", name) if !name.is_empty() => Form::Text.convert(stored),
                 ("Capabilities", name) if !name.is_empty() => Form::Texts.convert(stored),
                 _ => Err(Omission::NotAllowed),
