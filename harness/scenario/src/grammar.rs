@@ -121,6 +121,10 @@ pub enum ArgumentType {
     Duration,
     /// An integer, at least 0.
     Count,
+    /// The number that a probe expects, which is at least `from`. `at_least` and `at_most` can take its place.
+    ExactCount {
+        from: u64,
+    },
     /// An integer, at least 1.
     Rate,
     Text,
@@ -163,6 +167,7 @@ impl fmt::Display for ArgumentType {
         f.write_str(match self {
             Self::Duration => "a duration, e.g. `\"15s\"`",
             Self::Count => "a whole number from 0",
+            Self::ExactCount { from } => return write!(f, "a whole number from {from}"),
             Self::Rate => "a whole number from 1",
             Self::Text => "a quoted string",
             Self::Flag => "`true` or `false`",
@@ -202,7 +207,7 @@ pub struct ScenarioJobText {
 #[derive(Clone, Debug, PartialEq)]
 pub enum ArgumentValue {
     Duration(Duration),
-    /// For `Count` and `Rate`.
+    /// For `Count`, `ExactCount` and `Rate`.
     Count(u64),
     /// For `Limit`, in milliseconds for durations.
     Number(f64),

@@ -150,7 +150,7 @@ impl ClusterExt for Cluster {
         let agents = working_agents(self).await?;
         let within = self.engine().slowness.allowed(DRAINED_WITHIN);
         let ended = eventually(within, INTERVAL, "the drain", || {
-            drained::look_at(&agents, Some(client.name().as_str()), 1)
+            drained::look_at(&agents, Some(client.name().as_str()), 1.into())
         });
         noting_load(async { ended.await.map(drop).map_err(failed) }).await
     }

@@ -311,7 +311,7 @@ async fn a_drain_that_waits_for_another_job_is_inconclusive() {
         .await
         .unwrap();
         let never = Step::Expect(Expect::new(
-            Condition::Drained(DrainedProbe { nodes: 3 }),
+            Condition::Drained(DrainedProbe { nodes: 3.into() }),
             When::Within,
             Duration::from_secs(3),
         ));

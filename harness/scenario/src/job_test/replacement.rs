@@ -489,7 +489,8 @@ impl<'a> Replacement<'a> {
             .iter()
             .filter(|job| is_for_all || self.scenario_jobs.is_aimed_at(job));
         match that {
-            _ if that.job() != Some(SAMPLE_JOB) => vec![that.clone()],
+            // Bounds are written for the sample job's count, and no check of another job could stand for them.
+            _ if that.job() != Some(SAMPLE_JOB) || that.has_bounds() => vec![that.clone()],
             Condition::Version(_)
             | Condition::TaskEvent(_)
             | Condition::TaskOutput(_)
@@ -509,7 +510,7 @@ impl<'a> Replacement<'a> {
                 .map(|job| {
                     Condition::SameAllocations(SameAllocationsProbe {
                         job: job.id.clone(),
-                        running: job.instances,
+                        running: job.instances.into(),
                         restarts: *restarts,
                     })
                 })

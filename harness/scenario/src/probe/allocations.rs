@@ -7,10 +7,12 @@ use rehearse_nomad::client::cause;
 use rehearse_nomad::client::types::{AllocStub, ClientStatus, Evaluation};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::PollOutcome;
+use rehearse_nomad::spec::AgentName;
 use serde::Serialize;
 
 use super::evidence::{EvidenceSubject, Grounds, OnStaleEvidence, ProbeEvidence, of_running};
-use super::{Condition, Probe, deployment};
+use super::{Condition, CountBound, Probe, deployment};
+use crate::fault::Fault;
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::lists::{joined, tally};
 use crate::plural::counted;
@@ -19,10 +21,11 @@ use crate::step::StepContext;
 
 pub(super) const WORD: Keyword<Condition> = Keyword {
     name: "allocations",
-    about: "exactly this many allocations of a job are running, and should be",
+    about: "this many allocations of a job are running, and should be. `at_most` also counts those that are \
+            still stopping, and those of a disconnected client",
     args: &[
         ArgumentSyntax::required("job", ArgumentType::Job, "the job"),
-        ArgumentSyntax::required("running", ArgumentType::Count, "how many"),
+        ArgumentSyntax::required("running", ArgumentType::ExactCount { from: 0 }, "how many"),
         ArgumentSyntax::optional("nodes", ArgumentType::Count, "on how many different nodes"),
         ArgumentSyntax::optional(
             "per_node",
@@ -34,7 +37,7 @@ pub(super) const WORD: Keyword<Condition> = Keyword {
     build: |args| {
         Condition::Allocations(AllocationsProbe {
             job: args.text("job"),
-            running: args.opt_size("running").unwrap_or_default(),
+            running: CountBound::required(args, "running"),
             nodes: args.opt_size("nodes"),
             per_node: args.opt_size("per_node"),
         })
@@ -46,7 +49,7 @@ pub(super) const WORD: Keyword<Condition> = Keyword {
 pub struct AllocationsProbe {
     pub job: String,
     /// How many.
-    pub running: usize,
+    pub running: CountBound,
     /// The number of different nodes that they run on.
     pub nodes: Option<usize>,
     /// The highest number of allocations on one node.
@@ -59,7 +62,7 @@ impl fmt::Display for AllocationsProbe {
         write!(
             f,
             "{} of `{job}` running",
-            counted(self.running, "allocation")
+            self.running.counted("allocation")
         )?;
         if let Some(nodes) = self.nodes {
             write!(f, " on {}", counted(nodes, "node"))?;
@@ -73,7 +76,7 @@ impl fmt::Display for AllocationsProbe {
 
 #[async_trait]
 impl Probe for AllocationsProbe {
-    /// Checks that exactly `running` allocations run and should run. If given, they must be on exactly `nodes`
+    /// Checks that `running` allocations run and should run. If given, they must be on exactly `nodes`
     /// nodes, with at most `per_node` on each.
     async fn look(&self, _: &StepContext<'_>, agents: &AgentDirectory) -> PollOutcome<String> {
         let job = self.job.as_str();
@@ -86,7 +89,15 @@ impl Probe for AllocationsProbe {
             let used = counted(by_node.len(), "node");
             seen.push_str(&format!(", on {used}, at most {most_on_one_node} on one"));
         }
-        if by_node.values().sum::<usize>() == self.running
+        let running: usize = by_node.values().sum();
+        let has_count = match self.running {
+            CountBound::Exactly(count) => running == count,
+            bound @ CountBound::Between { .. } => {
+                let copies = allocations.iter().filter(|alloc| may_run(alloc)).count();
+                running >= bound.lowest() && !bound.is_exceeded_by(copies)
+            }
+        };
+        if has_count
             && self.nodes.is_none_or(|nodes| nodes == by_node.len())
             && self.per_node.is_none_or(|limit| most_on_one_node <= limit)
         {
@@ -102,7 +113,13 @@ impl Probe for AllocationsProbe {
     async fn evidence(&self, context: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
         let job = self.job.as_str();
         let mut evidence = of_running(context, agents, job).await?;
-        if self.running == 0 {
+        if let CountBound::Between {
+            at_most: Some(_), ..
+        } = self.running
+        {
+            evidence.extend(of_lost_copies(context, agents, job).await?);
+        }
+        if self.running.exact() == Some(0) {
             let all = crate::step::fresh::with_ended_tasks(context, agents)
                 .await
                 .job_allocations(job)
@@ -122,6 +139,10 @@ impl Probe for AllocationsProbe {
         Ok(evidence)
     }
 
+    fn count(&self) -> Option<CountBound> {
+        Some(self.running)
+    }
+
     fn job(&self) -> Option<&str> {
         Some(&self.job)
     }
@@ -129,6 +150,36 @@ impl Probe for AllocationsProbe {
     fn job_mut(&mut self) -> Option<&mut String> {
         Some(&mut self.job)
     }
+}
+
+/// Returns whether the servers have not heard of the end of an allocation's tasks, whether it should run or not.
+fn may_run(alloc: &AllocStub) -> bool {
+    matches!(
+        alloc.client_status,
+        ClientStatus::Running | ClientStatus::Unknown
+    )
+}
+
+/// Returns the allocations that the servers have given up, on clients that are cut off and may still run them.
+async fn of_lost_copies(context: &StepContext<'_>, agents: &AgentDirectory, job: &str) -> Grounds {
+    let cut_off = context.ledger.agents_with(Fault::is_of_network);
+    let all = agents.job_allocations(job).await;
+    let mut evidence = Vec::new();
+    for alloc in all.map_err(|error| error.to_string())? {
+        let client = AgentName(alloc.node_name);
+        if alloc.client_status == ClientStatus::Lost && cut_off.contains(&client) {
+            evidence.push(ProbeEvidence {
+                doubt: format!(
+                    "`{client}` may still run `{}`, which only `client_tasks` can see",
+                    alloc.name
+                ),
+                about: EvidenceSubject::Agent(client),
+                time: None,
+                if_old: OnStaleEvidence::CannotAsk,
+            });
+        }
+    }
+    Ok(evidence)
 }
 
 /// Returns how many allocations are in each state.

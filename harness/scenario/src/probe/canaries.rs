@@ -9,24 +9,24 @@ use rehearse_nomad::poll::PollOutcome;
 use serde::Serialize;
 
 use super::evidence::{Grounds, of_running};
-use super::{Condition, Probe, deployment};
+use super::{Condition, CountBound, Probe, deployment};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::probe::look::answer;
 use crate::step::StepContext;
 
 pub(super) const WORD: Keyword<Condition> = Keyword {
     name: "canaries",
-    about: "exactly this many canaries of the job's newest version are healthy, and the deployment \
+    about: "this many canaries of the job's newest version are healthy, and the deployment \
             waits to be promoted",
     args: &[
         ArgumentSyntax::required("job", ArgumentType::Job, "the job"),
-        ArgumentSyntax::required("healthy", ArgumentType::Count, "how many"),
+        ArgumentSyntax::required("healthy", ArgumentType::ExactCount { from: 0 }, "how many"),
     ],
     takes: &[],
     build: |args| {
         Condition::Canaries(CanariesProbe {
             job: args.text("job"),
-            healthy: args.opt_size("healthy").unwrap_or_default(),
+            healthy: CountBound::required(args, "healthy"),
         })
     },
 };
@@ -36,7 +36,7 @@ pub(super) const WORD: Keyword<Condition> = Keyword {
 pub struct CanariesProbe {
     pub job: String,
     /// How many.
-    pub healthy: usize,
+    pub healthy: CountBound,
 }
 
 impl fmt::Display for CanariesProbe {
@@ -73,14 +73,14 @@ impl Probe for CanariesProbe {
             .count();
         let seen = format!(
             "{}, {}",
-            healthy_in_words(count),
+            healthy_in_words(count.into()),
             deployment::in_words(&deployment)
         );
         match deployment.status {
             DeploymentStatus::Running if !deployment::needs_promotion(&deployment) => {
                 PollOutcome::Never(format!("{seen}; it needs no promotion"))
             }
-            DeploymentStatus::Running if count == self.healthy => PollOutcome::Done(seen),
+            DeploymentStatus::Running if self.healthy.allows(count) => PollOutcome::Done(seen),
             DeploymentStatus::Failed
             | DeploymentStatus::Cancelled
             | DeploymentStatus::Successful => PollOutcome::Never(seen),
@@ -92,6 +92,10 @@ impl Probe for CanariesProbe {
         of_running(context, agents, &self.job).await
     }
 
+    fn count(&self) -> Option<CountBound> {
+        Some(self.healthy)
+    }
+
     fn job(&self) -> Option<&str> {
         Some(&self.job)
     }
@@ -101,7 +105,11 @@ impl Probe for CanariesProbe {
     }
 }
 
-fn healthy_in_words(count: usize) -> String {
-    let noun = if count == 1 { "canary" } else { "canaries" };
+fn healthy_in_words(count: CountBound) -> String {
+    let noun = if count.ends_with_one() {
+        "canary"
+    } else {
+        "canaries"
+    };
     format!("{count} healthy {noun}")
 }

@@ -16,7 +16,7 @@ use serde::Serialize;
 
 use super::evidence::{Grounds, first_hand};
 use super::look::done_if;
-use super::{Condition, Probe, log};
+use super::{Condition, CountBound, Probe, log};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::pick::AgentSelector;
 use crate::plural::counted;
@@ -29,7 +29,7 @@ const DESCRIBED_MAX: usize = 8;
 
 pub(super) const WORD: Keyword<Condition> = Keyword {
     name: "client_tasks",
-    about: "exactly this many tasks of the job have a process or a container on these clients. It asks no server, so it \
+    about: "this many tasks of the job have a process or a container on these clients. It asks no server, so it \
             also works in an outage, and on a client that is cut off. It needs a local cluster of real Nomad",
     args: &[
         ArgumentSyntax::required("job", ArgumentType::Job, "the job"),
@@ -39,7 +39,11 @@ pub(super) const WORD: Keyword<Condition> = Keyword {
             ArgumentType::Text,
             "only the tasks with this name, of which the clients must know one",
         ),
-        ArgumentSyntax::required("running", ArgumentType::Count, "how many run"),
+        ArgumentSyntax::required(
+            "running",
+            ArgumentType::ExactCount { from: 0 },
+            "how many run",
+        ),
         ArgumentSyntax::optional(
             "starts",
             ArgumentType::Count,
@@ -52,7 +56,7 @@ pub(super) const WORD: Keyword<Condition> = Keyword {
             on: AgentSelector::of(args.word("on")),
             job: args.text("job"),
             task: args.opt_text("task"),
-            running: args.opt_size("running").unwrap_or_default(),
+            running: CountBound::required(args, "running"),
             starts: args.opt_size("starts"),
         })
     },
@@ -63,7 +67,7 @@ pub struct ClientTasks {
     on: AgentSelector,
     pub(crate) job: String,
     task: Option<String>,
-    running: usize,
+    running: CountBound,
     starts: Option<usize>,
 }
 
@@ -82,7 +86,7 @@ type Tallies = BTreeMap<String, Tally>;
 
 impl fmt::Display for ClientTasks {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&counted(self.running, "task"))?;
+        f.write_str(&self.running.counted("task"))?;
         if let Some(task) = &self.task {
             write!(f, " `{task}`")?;
         }
@@ -164,11 +168,11 @@ impl ClientTasks {
         if tallies.is_empty() {
             let is_about_a_task = self.task.is_some() || self.starts.unwrap_or(0) > 0;
             let seen = "there is no such task".to_owned();
-            return done_if(self.running == 0 && !is_about_a_task, seen);
+            return done_if(self.running.allows(0) && !is_about_a_task, seen);
         }
         let running: usize = tallies.values().map(|tally| tally.running).sum();
         let has_other_starts = |tally: &Tally| self.starts.is_some_and(|n| n != tally.starts);
-        let is_true = running == self.running && !tallies.values().any(has_other_starts);
+        let is_true = self.running.allows(running) && !tallies.values().any(has_other_starts);
 
         let mut wrong_first = Vec::from_iter(tallies);
         wrong_first.sort_by_key(|(_, tally)| !has_other_starts(tally));
@@ -301,7 +305,7 @@ mod tests {
             on: AgentSelector::Last,
             job: "web".to_owned(),
             task: task.map(str::to_owned),
-            running,
+            running: running.into(),
             starts,
         }
     }

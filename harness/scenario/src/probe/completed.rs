@@ -13,15 +13,14 @@ use serde::Serialize;
 
 use super::evidence::{Grounds, of_scheduler};
 use super::health::{self, AllocationCheckStatus, AllocationHealth};
-use super::{Condition, Probe, allocations};
+use super::{Condition, CountBound, Probe, allocations};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
-use crate::plural::counted;
 use crate::probe::look::answer;
 use crate::step::StepContext;
 
 pub(super) const WORD: Keyword<Condition> = Keyword {
     name: "completed",
-    about: "exactly this many allocations of a job, and of the jobs it dispatched or launched, ended \
+    about: "this many allocations of a job, and of the jobs it dispatched or launched, ended \
             successfully; none failed, and no other is left. One whose task was killed, e.g. by a drain, does not \
             count, and must have run again",
     args: &[
@@ -30,13 +29,17 @@ pub(super) const WORD: Keyword<Condition> = Keyword {
             ArgumentType::Job,
             "the job, or the parameterized or periodic one",
         ),
-        ArgumentSyntax::required("allocations", ArgumentType::Count, "how many"),
+        ArgumentSyntax::required(
+            "allocations",
+            ArgumentType::ExactCount { from: 0 },
+            "how many",
+        ),
     ],
     takes: &[],
     build: |args| {
         Condition::Completed(CompletedProbe {
             job: args.text("job"),
-            allocations: args.opt_size("allocations").unwrap_or_default(),
+            allocations: CountBound::required(args, "allocations"),
         })
     },
 };
@@ -50,7 +53,7 @@ pub struct CompletedProbe {
     /// The job, which may be a periodic or parameterized one.
     pub job: String,
     /// How many.
-    pub allocations: usize,
+    pub allocations: CountBound,
 }
 
 impl fmt::Display for CompletedProbe {
@@ -59,7 +62,7 @@ impl fmt::Display for CompletedProbe {
         write!(
             f,
             "{} of `{job}` complete",
-            counted(self.allocations, "allocation")
+            self.allocations.counted("allocation")
         )
     }
 }
@@ -84,6 +87,10 @@ impl Probe for CompletedProbe {
             PollOutcome::Done(seen) => seen,
             other => return other,
         };
+        if self.allocations.exact().is_none() {
+            return PollOutcome::Done(seen);
+        }
+
         let prefix = &format!("{job}/");
         let children = agents.ask(|api| async move { api.jobs_with_prefix(prefix).await });
         let children = answer!(children.await);
@@ -99,6 +106,10 @@ impl Probe for CompletedProbe {
         of_scheduler(agents, &self.job).await
     }
 
+    fn count(&self) -> Option<CountBound> {
+        Some(self.allocations)
+    }
+
     fn job(&self) -> Option<&str> {
         Some(&self.job)
     }
@@ -108,7 +119,7 @@ impl Probe for CompletedProbe {
     }
 
     fn patience(&self) -> Duration {
-        let allocations = u32::try_from(self.allocations).unwrap_or(u32::MAX);
+        let allocations = u32::try_from(self.allocations.lowest()).unwrap_or(u32::MAX);
         super::PATIENCE + PATIENCE_PER_ALLOCATION * allocations
     }
 }
@@ -125,7 +136,7 @@ fn allocations_of_job(mut all: Vec<AllocStub>, job: &str, created_after: u64) ->
     all
 }
 
-fn evaluate(all: &[AllocStub], wanted: usize) -> PollOutcome<String> {
+fn evaluate(all: &[AllocStub], wanted: CountBound) -> PollOutcome<String> {
     let complete = all
         .iter()
         .filter(|alloc| alloc.client_status == ClientStatus::Complete);
@@ -146,12 +157,10 @@ fn evaluate(all: &[AllocStub], wanted: usize) -> PollOutcome<String> {
     let has_failed = all
         .iter()
         .any(|alloc| alloc.client_status == ClientStatus::Failed);
-    if has_failed || succeeded.len() > wanted {
+    let has_others = all.len() > succeeded.len() + killed.len() || unfinished.is_some();
+    if has_failed || wanted.is_exceeded_by(succeeded.len()) {
         PollOutcome::Never(seen)
-    } else if succeeded.len() == wanted
-        && all.len() == wanted + killed.len()
-        && unfinished.is_none()
-    {
+    } else if wanted.allows(succeeded.len()) && (!has_others || wanted.exact().is_none()) {
         PollOutcome::Done(seen)
     } else {
         PollOutcome::NotYet(seen)
@@ -167,6 +176,10 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    fn evaluate(all: &[AllocStub], wanted: usize) -> PollOutcome<String> {
+        super::evaluate(all, wanted.into())
+    }
 
     /// Returns an allocation with a task for each list of events. `Terminated` is followed by the exit code.
     fn with_events(status: &str, tasks: &[&[&str]]) -> AllocStub {

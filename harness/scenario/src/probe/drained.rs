@@ -10,7 +10,7 @@ use rehearse_nomad::poll::PollOutcome;
 use serde::{Deserialize, Serialize};
 
 use super::evidence::{Grounds, first_hand};
-use super::{Condition, Probe};
+use super::{Condition, CountBound, Probe};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::plural::counted;
 use crate::probe::look::{answer, done_if};
@@ -18,17 +18,17 @@ use crate::step::StepContext;
 
 pub(super) const WORD: Keyword<Condition> = Keyword {
     name: "drained",
-    about: "exactly this many nodes are drained: they get no new work, and their tasks have ended, except those of \
+    about: "this many nodes are drained: they get no new work, and their tasks have ended, except those of \
             system jobs that may stay",
     args: &[ArgumentSyntax::required(
         "nodes",
-        ArgumentType::Count,
+        ArgumentType::ExactCount { from: 0 },
         "how many",
     )],
     takes: &[],
     build: |args| {
         Condition::Drained(DrainedProbe {
-            nodes: args.opt_size("nodes").unwrap_or_default(),
+            nodes: CountBound::required(args, "nodes"),
         })
     },
 };
@@ -37,12 +37,12 @@ pub(super) const WORD: Keyword<Condition> = Keyword {
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct DrainedProbe {
     /// How many.
-    pub nodes: usize,
+    pub nodes: CountBound,
 }
 
 impl fmt::Display for DrainedProbe {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} drained", counted(self.nodes, "node"))
+        write!(f, "{} drained", self.nodes.counted("node"))
     }
 }
 
@@ -80,13 +80,13 @@ impl Placed {
     }
 }
 
-/// Checks that exactly `wanted` nodes are ineligible, no longer draining, and empty. Nomad ends a drain when it has
+/// Checks that `wanted` nodes are ineligible, no longer draining, and empty. Nomad ends a drain when it has
 /// asked the last task to stop, and an ineligible node may never have been drained. With a `name`, only that node
 /// counts.
 pub async fn look_at(
     agents: &AgentDirectory,
     name: Option<&str>,
-    wanted: usize,
+    wanted: CountBound,
 ) -> PollOutcome<String> {
     let answers = agents.ask(|api| async move {
         let nodes = api.nodes().await?;
@@ -116,7 +116,7 @@ pub async fn look_at(
         };
         words.push(format!("`{}` {state}", node.name));
     }
-    done_if(drained == wanted, words.join(", "))
+    done_if(wanted.allows(drained), words.join(", "))
 }
 
 #[cfg(test)]

@@ -10,23 +10,22 @@ use serde::Serialize;
 
 use super::evidence::{Grounds, of_scheduler};
 use super::look::{answer, done_if};
-use super::{Condition, Probe};
+use super::{Condition, CountBound, Probe};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
-use crate::plural::counted;
 use crate::step::StepContext;
 
 pub(super) const WORD: Keyword<Condition> = Keyword {
     name: "failed_allocations",
-    about: "exactly this many allocations of the job have failed",
+    about: "this many allocations of the job have failed",
     args: &[
         ArgumentSyntax::required("job", ArgumentType::Job, "the job"),
-        ArgumentSyntax::required("count", ArgumentType::Count, "how many"),
+        ArgumentSyntax::required("count", ArgumentType::ExactCount { from: 0 }, "how many"),
     ],
     takes: &[],
     build: |args| {
         Condition::FailedAllocations(FailedAllocationsProbe {
             job: args.text("job"),
-            count: args.opt_size("count").unwrap_or_default(),
+            count: CountBound::required(args, "count"),
         })
     },
 };
@@ -36,13 +35,13 @@ pub(super) const WORD: Keyword<Condition> = Keyword {
 pub struct FailedAllocationsProbe {
     pub job: String,
     /// How many.
-    pub count: usize,
+    pub count: CountBound,
 }
 
 impl fmt::Display for FailedAllocationsProbe {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let job = &self.job;
-        write!(f, "{} of `{job}`", counted(self.count, "failed allocation"))
+        write!(f, "{} of `{job}`", self.count.counted("failed allocation"))
     }
 }
 
@@ -57,11 +56,15 @@ impl Probe for FailedAllocationsProbe {
             .iter()
             .filter(|alloc| alloc.client_status == ClientStatus::Failed);
         let found = failed.count();
-        done_if(found == self.count, format!("{found} failed"))
+        done_if(self.count.allows(found), format!("{found} failed"))
     }
 
     async fn evidence(&self, _: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
         of_scheduler(agents, &self.job).await
+    }
+
+    fn count(&self) -> Option<CountBound> {
+        Some(self.count)
     }
 
     fn job(&self) -> Option<&str> {

@@ -11,7 +11,7 @@ use rehearse_nomad::poll::PollOutcome;
 use serde::Serialize;
 
 use super::evidence::{EvidenceSubject, Grounds, OnStaleEvidence, ProbeEvidence, first_hand};
-use super::{Condition, Probe, counted_or_all};
+use super::{Condition, CountBound, Probe, counted_or_all};
 use crate::fault::Fault;
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::lists::joined;
@@ -37,13 +37,13 @@ pub(super) const WORD: Keyword<Condition> = Keyword {
             server only after 30 to 40 s",
     args: &[ArgumentSyntax::optional(
         "alive",
-        ArgumentType::Count,
+        ArgumentType::ExactCount { from: 0 },
         "how many; default: all servers without an active fault",
     )],
     takes: &[],
     build: |args| {
         Condition::Members(MembersProbe {
-            alive: args.opt_size("alive"),
+            alive: CountBound::given(args, "alive"),
         })
     },
 };
@@ -52,7 +52,7 @@ pub(super) const WORD: Keyword<Condition> = Keyword {
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct MembersProbe {
     /// How many; default: all servers without an active fault.
-    pub alive: Option<usize>,
+    pub alive: Option<CountBound>,
 }
 
 impl fmt::Display for MembersProbe {
@@ -68,13 +68,16 @@ impl fmt::Display for MembersProbe {
 #[async_trait]
 impl Probe for MembersProbe {
     async fn look(&self, _: &StepContext<'_>, agents: &AgentDirectory) -> PollOutcome<String> {
-        let alive = self.alive.unwrap_or_else(|| agents.servers().count());
+        let alive = self
+            .alive
+            .unwrap_or_else(|| agents.servers().count().into());
         let result = check_each_view(agents, |members| {
             let alive_members = members
                 .own()
                 .filter(|member| member.status == MemberStatus::Alive);
-            if alive_members.count() == alive {
-                return Ok(format!("{} alive", counted(alive, "server")));
+            let count = alive_members.count();
+            if alive.allows(count) {
+                return Ok(format!("{} alive", counted(count, "server")));
             }
             let words = members
                 .own()

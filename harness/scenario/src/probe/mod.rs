@@ -6,6 +6,7 @@
 
 mod allocations;
 mod any_certificate;
+pub(crate) mod bound;
 mod canaries;
 mod client_tasks;
 mod completed;
@@ -48,10 +49,10 @@ use rehearse_nomad::target::Capability;
 use self::evidence::Grounds;
 use crate::grammar::Keyword;
 use crate::pick::AgentSelector;
-use crate::plural::counted;
 use crate::step::{StepContext, fresh};
 
 pub(crate) use self::allocations::evaluation_details;
+pub use self::bound::CountBound;
 pub use self::settled::wait_until_whole;
 pub use self::task_output::output_in;
 pub use crate::job::http_check::HttpCheck;
@@ -125,6 +126,11 @@ pub(crate) trait Probe: fmt::Display + Sync {
         None
     }
 
+    /// Returns how many it expects, if it counts something of a job.
+    fn count(&self) -> Option<CountBound> {
+        None
+    }
+
     /// Returns what the cluster must have.
     fn needs(&self) -> Vec<Capability> {
         Vec::new()
@@ -170,6 +176,11 @@ impl Condition {
         self.probe().job()
     }
 
+    /// Returns whether it counts something of a job with `at_least` or `at_most`.
+    pub(crate) fn has_bounds(&self) -> bool {
+        matches!(self.probe().count(), Some(CountBound::Between { .. }))
+    }
+
     /// Returns its choice of agents, if it has one.
     pub fn agents_mut(&mut self) -> Option<&mut AgentSelector> {
         self.probe_mut()?.agents_mut()
@@ -183,9 +194,9 @@ impl fmt::Display for Condition {
 }
 
 /// Returns e.g. `2 nodes`, or `all nodes` if there is no number.
-fn counted_or_all(count: Option<usize>, noun: &str) -> String {
+fn counted_or_all(count: Option<CountBound>, noun: &str) -> String {
     match count {
-        Some(count) => counted(count, noun),
+        Some(count) => count.counted(noun),
         None => format!("all {noun}s"),
     }
 }

@@ -10,7 +10,7 @@ use rehearse_nomad::poll::PollOutcome;
 use serde::Serialize;
 
 use super::evidence::{Grounds, of_heartbeats};
-use super::{Condition, Probe, counted_or_all};
+use super::{Condition, CountBound, Probe, counted_or_all};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::lists::joined_if_any;
 use crate::plural::counted;
@@ -19,18 +19,18 @@ use crate::step::StepContext;
 
 pub(super) const WORD: Keyword<Condition> = Keyword {
     name: "nodes",
-    about: "exactly this many nodes are ready and eligible for work. After a fault, a restart or a restore, each of their \
+    about: "this many nodes are ready and eligible for work. After a fault, a restart or a restore, each of their \
             clients must also send a heartbeat. It may come up to 50 s later than `within` or \
             `throughout`, because a client sends one only every 10 to 20 s",
     args: &[ArgumentSyntax::optional(
         "ready",
-        ArgumentType::Count,
+        ArgumentType::ExactCount { from: 0 },
         "how many; default: all clients without an active fault",
     )],
     takes: &[],
     build: |args| {
         Condition::Nodes(NodesProbe {
-            ready: args.opt_size("ready"),
+            ready: CountBound::given(args, "ready"),
         })
     },
 };
@@ -39,7 +39,7 @@ pub(super) const WORD: Keyword<Condition> = Keyword {
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct NodesProbe {
     /// How many; default: all clients without an active fault.
-    pub ready: Option<usize>,
+    pub ready: Option<CountBound>,
 }
 
 impl fmt::Display for NodesProbe {
@@ -58,7 +58,7 @@ impl Probe for NodesProbe {
         check(agents, |nodes| {
             let ready = nodes.iter().filter(|node| is_ready(node)).count();
             match self.ready {
-                Some(wanted) => ready == wanted,
+                Some(wanted) => wanted.allows(ready),
                 // Checks that the nodes of exactly these clients are ready and eligible. Their number alone could be right because one
                 // of them is down, while the servers have not noticed yet that another client is.
                 None => {

@@ -14,24 +14,27 @@ use serde_json::Value;
 
 use super::evidence::{EvidenceSubject, Grounds, OnStaleEvidence, ProbeEvidence, of_running};
 use super::look::{answer, done_if};
-use super::{Condition, Probe};
+use super::{Condition, CountBound, Probe};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::job::adapt::json::text;
-use crate::plural::counted;
 use crate::step::{StepContext, fresh};
 
 pub(super) const WORD: Keyword<Condition> = Keyword {
     name: "registered",
-    about: "Nomad's service discovery lists exactly this many instances of a service",
+    about: "Nomad's service discovery lists this many instances of a service",
     args: &[
         ArgumentSyntax::required("service", ArgumentType::Text, "its name"),
-        ArgumentSyntax::required("instances", ArgumentType::Count, "how many"),
+        ArgumentSyntax::required(
+            "instances",
+            ArgumentType::ExactCount { from: 0 },
+            "how many",
+        ),
     ],
     takes: &[],
     build: |args| {
         Condition::Registered(RegisteredProbe {
             service: args.text("service"),
-            instances: args.opt_size("instances").unwrap_or_default(),
+            instances: CountBound::required(args, "instances"),
         })
     },
 };
@@ -42,12 +45,12 @@ pub struct RegisteredProbe {
     /// Its name.
     pub service: String,
     /// How many.
-    pub instances: usize,
+    pub instances: CountBound,
 }
 
 impl fmt::Display for RegisteredProbe {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let instances = counted(self.instances, "registered instance");
+        let instances = self.instances.counted("registered instance");
         write!(f, "{instances} of `{}`", self.service)
     }
 }
@@ -56,7 +59,7 @@ impl fmt::Display for RegisteredProbe {
 impl Probe for RegisteredProbe {
     async fn look(&self, _: &StepContext<'_>, agents: &AgentDirectory) -> PollOutcome<String> {
         let found = answer!(registrations(agents, &self.service).await).len();
-        done_if(found == self.instances, format!("{found} registered"))
+        done_if(self.instances.allows(found), format!("{found} registered"))
     }
 
     /// An instance stays registered until its client removes it, or its node is down.

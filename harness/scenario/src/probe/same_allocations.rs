@@ -11,10 +11,10 @@ use rehearse_nomad::poll::PollOutcome;
 use serde::Serialize;
 
 use super::evidence::{EvidenceSubject, Grounds, OnStaleEvidence, ProbeEvidence, of_running};
-use super::{Condition, Probe};
+use super::{Condition, CountBound, Probe};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::plural::counted;
-use crate::probe::look::answer;
+use crate::probe::look::{answer, done_if};
 use crate::step::StepContext;
 
 pub(super) const WORD: Keyword<Condition> = Keyword {
@@ -24,7 +24,7 @@ pub(super) const WORD: Keyword<Condition> = Keyword {
             pass, and only if that version had more than other affinities, spreads or counts",
     args: &[
         ArgumentSyntax::required("job", ArgumentType::Job, "the job"),
-        ArgumentSyntax::required("running", ArgumentType::Count, "how many"),
+        ArgumentSyntax::required("running", ArgumentType::ExactCount { from: 0 }, "how many"),
         ArgumentSyntax::optional(
             "restarts",
             ArgumentType::Flag,
@@ -36,7 +36,7 @@ pub(super) const WORD: Keyword<Condition> = Keyword {
     build: |args| {
         Condition::SameAllocations(SameAllocationsProbe {
             job: args.text("job"),
-            running: args.opt_size("running").unwrap_or_default(),
+            running: CountBound::required(args, "running"),
             restarts: args.is_on("restarts"),
         })
     },
@@ -47,7 +47,7 @@ pub(super) const WORD: Keyword<Condition> = Keyword {
 pub struct SameAllocationsProbe {
     pub job: String,
     /// How many.
-    pub running: usize,
+    pub running: CountBound,
     /// Whether their tasks may have been restarted.
     pub restarts: bool,
 }
@@ -55,10 +55,14 @@ pub struct SameAllocationsProbe {
 impl fmt::Display for SameAllocationsProbe {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let job = &self.job;
+        if self.running.exact().is_none() {
+            let count = self.running;
+            return write!(f, "{count} of the same allocations of `{job}` running");
+        }
         write!(
             f,
             "the same {} of `{job}` running",
-            counted(self.running, "allocation")
+            self.running.counted("allocation")
         )
     }
 }
@@ -101,6 +105,10 @@ impl Probe for SameAllocationsProbe {
         Ok(evidence)
     }
 
+    fn count(&self) -> Option<CountBound> {
+        Some(self.running)
+    }
+
     fn job(&self) -> Option<&str> {
         Some(&self.job)
     }
@@ -123,14 +131,14 @@ fn replaced_since(all: &[AllocStub], index: u64) -> Option<&str> {
 fn evaluate(
     all: &[AllocStub],
     version: u64,
-    running: usize,
+    running: CountBound,
     restarts: bool,
 ) -> PollOutcome<String> {
     let newest: Vec<&AllocStub> = all
         .iter()
         .filter(|alloc| alloc.job_version == version)
         .collect();
-    if running > 0 && newest.is_empty() {
+    if running.lowest() > 0 && newest.is_empty() {
         return PollOutcome::NotYet(format!("version {version} has no allocation"));
     }
     let mut first_index: BTreeMap<&str, u64> = BTreeMap::new();
@@ -141,6 +149,14 @@ fn evaluate(
     let (firsts, later): (Vec<_>, Vec<_>) = newest
         .into_iter()
         .partition(|alloc| first_index.get(alloc.name.as_str()) == Some(&alloc.create_index));
+    let Some(running) = running.exact() else {
+        let is_same =
+            |alloc: &&&AllocStub| alloc.is_running() && describe_change(alloc, restarts).is_none();
+        let same = firsts.iter().filter(is_same).count();
+        let seen = format!("{same} of the original {} still run", firsts.len());
+        return done_if(running.allows(same), seen);
+    };
+
     let changes = firsts
         .iter()
         .filter_map(|alloc| describe_change(alloc, restarts));
@@ -194,7 +210,7 @@ mod tests {
     use super::*;
 
     fn evaluate(all: &[AllocStub], running: usize, restarts: bool) -> PollOutcome<String> {
-        super::evaluate(all, 0, running, restarts)
+        super::evaluate(all, 0, running.into(), restarts)
     }
 
     fn alloc(number: usize, created: u64) -> AllocStub {
@@ -318,7 +334,7 @@ mod tests {
             ..alloc(0, 5)
         };
         assert!(matches!(
-            super::evaluate(&[older, newer], 1, 1, false),
+            super::evaluate(&[older, newer], 1, 1.into(), false),
             PollOutcome::Done(_)
         ));
     }
@@ -327,7 +343,7 @@ mod tests {
     fn a_version_without_allocations_is_not_replaced_by_an_older_one() {
         let seen = "version 1 has no allocation".to_owned();
         assert_eq!(
-            super::evaluate(&[alloc(0, 5)], 1, 1, false),
+            super::evaluate(&[alloc(0, 5)], 1, 1.into(), false),
             PollOutcome::NotYet(seen)
         );
     }

@@ -16,7 +16,7 @@ use serde_json::Value;
 use super::evidence::{Grounds, of_answering};
 use super::health::{self, AllocationCheckStatus, AllocationHealth};
 use super::own_services::instances_that;
-use super::{Condition, Probe, deployment, http};
+use super::{Condition, CountBound, Probe, deployment, http};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::job::adapt::json::{list, text};
 use crate::plural::counted;
@@ -25,11 +25,15 @@ use crate::step::StepContext;
 
 pub(super) const WORD: Keyword<Condition> = Keyword {
     name: "service",
-    about: "exactly this many instances of a job are healthy, and each responds to HTTP requests",
+    about: "this many instances of a job are healthy, and each responds to HTTP requests",
     args: &[
         ArgumentSyntax::required("job", ArgumentType::Job, "the job"),
         ArgumentSyntax::required("port", ArgumentType::Port, "the label of the port"),
-        ArgumentSyntax::required("instances", ArgumentType::Count, "how many"),
+        ArgumentSyntax::required(
+            "instances",
+            ArgumentType::ExactCount { from: 0 },
+            "how many",
+        ),
         ArgumentSyntax::optional(
             "version",
             ArgumentType::Text,
@@ -41,7 +45,7 @@ pub(super) const WORD: Keyword<Condition> = Keyword {
         Condition::Service(ServiceProbe {
             job: args.text("job"),
             port: args.text("port"),
-            instances: args.opt_size("instances").unwrap_or_default(),
+            instances: CountBound::required(args, "instances"),
             version: args.opt_text("version"),
         })
     },
@@ -57,14 +61,14 @@ pub struct ServiceProbe {
     /// The label of the port.
     pub port: String,
     /// How many.
-    pub instances: usize,
+    pub instances: CountBound,
     /// The version that each must report in its answer.
     pub version: Option<String>,
 }
 
 impl fmt::Display for ServiceProbe {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let instances = counted(self.instances, "instance");
+        let instances = self.instances.counted("instance");
         write!(f, "{instances} of `{}` answering", self.job)?;
         match &self.version {
             Some(version) => write!(f, " as version `{version}`"),
@@ -76,7 +80,7 @@ impl fmt::Display for ServiceProbe {
 #[async_trait]
 impl Probe for ServiceProbe {
     /// Checks that exactly `instances` instances are healthy and that each answers, with `version` if it is
-    /// given.
+    /// given. Bounds are for those that answer like this, whatever the others do.
     async fn look(&self, _: &StepContext<'_>, agents: &AgentDirectory) -> PollOutcome<String> {
         let job = self.job.as_str();
         let instances = self.instances;
@@ -88,8 +92,9 @@ impl Probe for ServiceProbe {
         let answers: Vec<_> = answers.into_iter().flatten().collect();
         let healthy = answers.len();
         let wrong: Vec<_> = answers.into_iter().filter_map(Result::err).collect();
-        if healthy == instances && wrong.is_empty() {
-            return PollOutcome::Done(instances_that("answer", instances));
+        let answering = healthy - wrong.len();
+        if instances.allows(answering) && (wrong.is_empty() || instances.exact().is_none()) {
+            return PollOutcome::Done(instances_that("answer", answering));
         }
         let mut seen = format!("{} of {instances}", counted(healthy, "healthy instance"));
         if !wrong.is_empty() {
@@ -103,6 +108,10 @@ impl Probe for ServiceProbe {
 
     async fn evidence(&self, context: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
         of_answering(context, agents, &self.job).await
+    }
+
+    fn count(&self) -> Option<CountBound> {
+        Some(self.instances)
     }
 
     fn job(&self) -> Option<&str> {

@@ -10,24 +10,24 @@ use serde::Serialize;
 
 use super::evidence::{Grounds, first_hand, of_contacts};
 use super::members::{alive, check_each_view, server_of};
-use super::{Condition, Probe};
+use super::{Condition, CountBound, Probe};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::lists::{joined, tally};
 use crate::step::StepContext;
 
 pub(super) const WORD: Keyword<Condition> = Keyword {
     name: "versions",
-    about: "the live servers run exactly this many different versions: 2 in the middle of an \
+    about: "the live servers run this many different versions: 2 in the middle of an \
             upgrade, 1 before and after",
     args: &[ArgumentSyntax::required(
         "different",
-        ArgumentType::Rate,
+        ArgumentType::ExactCount { from: 1 },
         "how many",
     )],
     takes: &[],
     build: |args| {
         Condition::Versions(VersionsProbe {
-            different: args.opt_size("different").unwrap_or(1),
+            different: CountBound::required(args, "different"),
         })
     },
 };
@@ -36,14 +36,14 @@ pub(super) const WORD: Keyword<Condition> = Keyword {
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct VersionsProbe {
     /// How many.
-    pub different: usize,
+    pub different: CountBound,
 }
 
 impl fmt::Display for VersionsProbe {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.different {
-            1 => f.write_str("one version among the servers"),
-            different => write!(f, "{different} versions among the servers"),
+            CountBound::Exactly(1) => f.write_str("one version among the servers"),
+            different => write!(f, "{} among the servers", different.counted("version")),
         }
     }
 }
@@ -61,7 +61,7 @@ impl Probe for VersionsProbe {
                 .iter()
                 .map(|(version, servers)| format!("{servers} of {version}"));
             let seen = joined(words);
-            if count.len() == self.different {
+            if self.different.allows(count.len()) {
                 Ok(seen)
             } else {
                 Err(seen)

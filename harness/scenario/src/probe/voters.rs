@@ -13,11 +13,11 @@ use rehearse_nomad::poll::PollOutcome;
 use serde::Serialize;
 
 use super::evidence::{Grounds, first_hand, of_contacts};
-use super::{Condition, Probe, counted_or_all, leader};
+use super::{Condition, CountBound, Probe, counted_or_all, leader};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::lists::joined_if_any;
 use crate::plural::counted;
-use crate::probe::look::answer;
+use crate::probe::look::{answer, done_if};
 use crate::step::StepContext;
 
 /// How long one server may take to answer.
@@ -25,17 +25,17 @@ const ANSWER_WITHIN: Duration = Duration::from_secs(1);
 
 pub(super) const WORD: Keyword<Condition> = Keyword {
     name: "voters",
-    about: "exactly this many servers vote in Raft, autopilot reports each of them as healthy, and each \
-            knows the leader",
+    about: "this many servers vote in Raft, autopilot reports each of them as healthy, and each \
+            knows the leader. `at_least` counts the healthy voters without an active fault, and `at_most` all voters",
     args: &[ArgumentSyntax::optional(
         "healthy",
-        ArgumentType::Count,
+        ArgumentType::ExactCount { from: 0 },
         "how many; default: all servers without an active fault",
     )],
     takes: &[],
     build: |args| {
         Condition::Voters(VotersProbe {
-            healthy: args.opt_size("healthy"),
+            healthy: CountBound::given(args, "healthy"),
         })
     },
 };
@@ -44,7 +44,7 @@ pub(super) const WORD: Keyword<Condition> = Keyword {
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct VotersProbe {
     /// How many; default: all servers without an active fault.
-    pub healthy: Option<usize>,
+    pub healthy: Option<CountBound>,
 }
 
 impl fmt::Display for VotersProbe {
@@ -58,7 +58,9 @@ impl Probe for VotersProbe {
     /// Checks that exactly `healthy` servers vote, that autopilot considers each of them healthy, and that each
     /// reports the leader.
     async fn look(&self, _: &StepContext<'_>, agents: &AgentDirectory) -> PollOutcome<String> {
-        let healthy = self.healthy.unwrap_or_else(|| agents.servers().count());
+        let healthy = self
+            .healthy
+            .unwrap_or_else(|| agents.servers().count().into());
         let configuration = agents.ask(|api| async move { api.raft_configuration().await });
         let configuration = answer!(configuration.await);
         let health = agents.ask(|api| async move { api.autopilot_health().await });
@@ -69,6 +71,7 @@ impl Probe for VotersProbe {
             .filter(|peer| peer.voter)
             .collect();
         let mut unhealthy = Vec::new();
+        let mut working = 0;
         for peer in &voters {
             let is_healthy = health
                 .servers
@@ -76,10 +79,18 @@ impl Probe for VotersProbe {
                 .any(|server| server.id == peer.id && server.healthy && server.voter);
             if !is_healthy {
                 unhealthy.push(format!("`{}` ({})", peer.node, peer.address));
+            } else if agents.at(&peer.address).is_some() {
+                working += 1;
             }
         }
         let count = counted(voters.len(), "voter");
-        if voters.len() == healthy && unhealthy.is_empty() && health.healthy {
+        if healthy.exact().is_none() {
+            return done_if(
+                working >= healthy.lowest() && !healthy.is_exceeded_by(voters.len()),
+                format!("{count}, of which {working} healthy and without a fault"),
+            );
+        }
+        if healthy.allows(voters.len()) && unhealthy.is_empty() && health.healthy {
             // Autopilot checks the servers every 2 s, so it does not notice if a server was restarted in between.
             // A server that reports a leader has joined the cluster again.
             return match leader::look(agents).await {
@@ -103,7 +114,8 @@ impl Probe for VotersProbe {
     /// Returns the last contact of the voters with a fault. One that is cut off still names its leader for a second.
     async fn evidence(&self, context: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
         let faulty = agents.left_out();
-        if faulty.servers().next().is_none() {
+        let has_bounds = matches!(self.healthy, Some(CountBound::Between { .. }));
+        if has_bounds || faulty.servers().next().is_none() {
             return first_hand();
         }
         let configuration = agents.ask(|api| async move { api.raft_configuration().await });

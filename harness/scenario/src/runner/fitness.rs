@@ -46,7 +46,7 @@ pub(super) async fn not_running(target: &dyn Target) -> Option<String> {
 pub(super) async fn wait(context: &StepContext<'_>) -> Result<(), PollError> {
     for agents in context.everywhere().by_region() {
         wait_until(context, &agents, &Condition::Leader).await?;
-        let healthy = Some(agents.servers().count());
+        let healthy = Some(agents.servers().count().into());
         wait_until(
             context,
             &agents,
@@ -54,7 +54,7 @@ pub(super) async fn wait(context: &StepContext<'_>) -> Result<(), PollError> {
         )
         .await?;
         if !context.target.has_snapshot() {
-            let ready = Some(agents.clients().count());
+            let ready = Some(agents.clients().count().into());
             wait_until(context, &agents, &Condition::Nodes(NodesProbe { ready })).await?;
         }
         if context.target.capabilities().contains(&Capability::Consul) {

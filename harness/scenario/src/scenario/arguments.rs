@@ -16,6 +16,7 @@ use super::value::kind_of;
 use crate::grammar::{
     ArgumentPresence, ArgumentSyntax, ArgumentType, ArgumentValue, KeywordArguments,
 };
+use crate::probe::bound::BOUND_ARGUMENTS;
 use crate::step::check_path;
 
 /// What is known from other arguments of the same block.
@@ -65,6 +66,7 @@ impl Reader<'_> {
                         args.put(arg.name, value);
                     }
                 }
+                None if matches!(arg.of, ArgumentType::ExactCount { .. }) && has_bound(block) => {}
                 None if arg.need == ArgumentPresence::Required => {
                     let block_text = block_name(block);
                     self.add_problem(
@@ -109,6 +111,9 @@ impl Reader<'_> {
         Ok(match arg.of {
             ArgumentType::Duration => ArgumentValue::Duration(parse_duration(arg.name, value)?),
             ArgumentType::Count => ArgumentValue::Count(value.as_u64().ok_or_else(other)?),
+            ArgumentType::ExactCount { from } => {
+                ArgumentValue::Count(value.as_u64().filter(|n| *n >= from).ok_or_else(other)?)
+            }
             ArgumentType::Rate => {
                 ArgumentValue::Count(value.as_u64().filter(|n| *n > 0).ok_or_else(other)?)
             }
@@ -242,6 +247,12 @@ impl Reader<'_> {
         self.measures.insert(name.to_owned());
         Ok(())
     }
+}
+
+fn has_bound(block: &Block) -> bool {
+    BOUND_ARGUMENTS
+        .iter()
+        .any(|bound| block.body.has_attribute(bound.name))
 }
 
 /// Returns a block's name with its label, for messages.

@@ -6,7 +6,7 @@ use rehearse_nomad::target::Capability;
 
 use super::library;
 use crate::fault::Fault;
-use crate::grammar::{ArgumentPresence, ArgumentSyntax};
+use crate::grammar::{ArgumentPresence, ArgumentSyntax, ArgumentType};
 use crate::lists::quoted;
 use crate::pick::PICKS;
 use crate::probe::{PROBE_TOPICS, PROBES};
@@ -157,8 +157,14 @@ fn write_arguments(text: &mut String, args: &[ArgumentSyntax]) {
             ArgumentPresence::Required => " (required)",
             ArgumentPresence::Optional => "",
         };
+        let bounds = match arg.of {
+            ArgumentType::ExactCount { .. } => {
+                ", or [`at_least` and `at_most`](#bounds) in its place"
+            }
+            _ => "",
+        };
         text.push_str(&format!(
-            "| `{}`{mark} | {} | {} |\n",
+            "| `{}`{mark} | {}{bounds} | {} |\n",
             arg.name,
             cell(&arg.of.to_string()),
             cell(arg.about)

@@ -197,7 +197,9 @@ fn every_word_is_documented_and_every_example_is_valid() {
 fn sample_arguments(args: &[ArgumentSyntax]) -> String {
     let line = |arg: &ArgumentSyntax| {
         let value = match arg.of {
-            ArgumentType::Count | ArgumentType::Rate => "3".to_owned(),
+            ArgumentType::Count | ArgumentType::ExactCount { .. } | ArgumentType::Rate => {
+                "3".to_owned()
+            }
             ArgumentType::Flag => "true".to_owned(),
             ArgumentType::Duration => "\"1s\"".to_owned(),
             ArgumentType::Text if arg.name == "path" => "\"/a\"".to_owned(),
@@ -212,6 +214,42 @@ fn sample_arguments(args: &[ArgumentSyntax]) -> String {
         format!("{} = {value}\n", arg.name)
     };
     args.iter().map(line).collect()
+}
+
+#[test]
+fn every_probe_that_counts_takes_bounds() {
+    let is_count = |arg: &&ArgumentSyntax| matches!(arg.of, ArgumentType::ExactCount { .. });
+    let mut counting = 0;
+    for word in PROBES {
+        let Some(count) = word.args.iter().find(is_count) else {
+            continue;
+        };
+        let exact = format!("{} = 3", count.name);
+        let args = sample_arguments(word.args).replace(&exact, "at_least = 2\nat_most = 4");
+        let scenario = with_steps(&format!("expect \"{}\" {{\n{args}}}", word.name)).unwrap();
+        let step = scenario.steps[1].to_string();
+        assert!(step.contains("2 to 4 "), "{step}");
+        counting += 1;
+    }
+    assert_eq!(counting, 13);
+}
+
+#[test]
+fn bounds_that_cannot_pass_or_cannot_fail_are_rejected() {
+    for (probe, args, expected) in [
+        ("nodes", "ready = 1\nat_most = 2", "is an exact number"),
+        ("nodes", "at_least = 0", "is always true"),
+        ("versions", "at_least = 1", "is always true"),
+        ("drained", "at_least = 3\nat_most = 2", "is never true"),
+        ("drained", "", "needs `nodes`"),
+        ("leader", "at_least = 1", "unknown argument `at_least`"),
+    ] {
+        let problems = problems_of(&format!("expect \"{probe}\" {{\n{args}\n}}"));
+        assert!(
+            matches!(&problems[..], [only] if only.contains(expected)),
+            "{problems:?}"
+        );
+    }
 }
 
 #[test]

@@ -282,7 +282,10 @@ async fn wait_until_true(
 fn interval(that: &Condition) -> Duration {
     match that {
         Condition::Completed(CompletedProbe { allocations, .. }) => {
-            INTERVAL * u32::try_from(allocations / 100).unwrap_or(1).clamp(1, 20)
+            INTERVAL
+                * u32::try_from(allocations.lowest() / 100)
+                    .unwrap_or(1)
+                    .clamp(1, 20)
         }
         // Each check sends requests to programs of the user.
         Condition::OwnJob(_) | Condition::Answers(_) => INTERVAL * 3,

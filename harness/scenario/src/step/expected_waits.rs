@@ -7,7 +7,7 @@ use super::expect::When;
 use super::{ApiCallStep, Expect, Step, StepContext};
 use crate::job::JobName;
 use crate::probe::{
-    AllocationsProbe, CompletedProbe, Condition, DeploymentProbe, RegisteredProbe,
+    AllocationsProbe, CompletedProbe, Condition, CountBound, DeploymentProbe, RegisteredProbe,
     SameAllocationsProbe, ServiceProbe,
 };
 
@@ -71,7 +71,7 @@ impl StepContext<'_> {
             };
         }
         let that = &expect.that;
-        let count = exact_count(that)?;
+        let count = count_of(that)?.highest()?;
         let job = self.job_of_condition(that)?;
         // A higher count may be that of the other groups.
         (count == 0 || self.has_several_groups(&job)).then_some(job)
@@ -109,7 +109,7 @@ impl StepContext<'_> {
 }
 
 /// Returns how many allocations of its job a condition counts.
-fn exact_count(that: &Condition) -> Option<usize> {
+fn count_of(that: &Condition) -> Option<CountBound> {
     match that {
         Condition::Allocations(AllocationsProbe { running: count, .. })
         | Condition::SameAllocations(SameAllocationsProbe { running: count, .. })
@@ -117,8 +117,10 @@ fn exact_count(that: &Condition) -> Option<usize> {
             allocations: count, ..
         }) => Some(*count),
         // A service says nothing about the other groups.
-        Condition::Service(ServiceProbe { instances: 0, .. })
-        | Condition::Registered(RegisteredProbe { instances: 0, .. }) => Some(0),
+        Condition::Service(ServiceProbe { instances, .. })
+        | Condition::Registered(RegisteredProbe { instances, .. }) => {
+            (instances.highest() == Some(0)).then_some(*instances)
+        }
         _ => None,
     }
 }
@@ -130,7 +132,7 @@ fn needs_allocation(that: &Condition) -> bool {
             *status != DeploymentStatus::Failed
         }
         Condition::Service(ServiceProbe { instances, .. })
-        | Condition::Registered(RegisteredProbe { instances, .. }) => *instances > 0,
-        _ => exact_count(that) > Some(0),
+        | Condition::Registered(RegisteredProbe { instances, .. }) => instances.lowest() > 0,
+        _ => count_of(that).is_some_and(|count| count.lowest() > 0),
     }
 }

@@ -39,15 +39,12 @@ impl StepContext<'_> {
     pub(super) fn settle_submissions(&self, passed: &Step) {
         let key = |job: &str| (self.region_of_agents(), self.job_name(job));
         match (passed, passed.awaited()) {
-            (
-                _,
-                Some(
-                    Condition::Deployment(DeploymentProbe { job, .. })
-                    | Condition::FailedAllocations(FailedAllocationsProbe {
-                        job, count: 1.., ..
-                    }),
-                ),
-            ) => {
+            (_, Some(Condition::Deployment(DeploymentProbe { job, .. }))) => {
+                self.lock().submitted.remove(&key(job));
+            }
+            (_, Some(Condition::FailedAllocations(FailedAllocationsProbe { job, count })))
+                if count.lowest() > 0 =>
+            {
                 self.lock().submitted.remove(&key(job));
             }
             (_, Some(Condition::Version(VersionProbe { job, number }))) => {

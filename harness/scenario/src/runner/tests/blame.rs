@@ -40,7 +40,7 @@ fn call(path: &str, token: TokenSent, status: u16) -> Step {
 fn running(job: &str) -> Step {
     let that = Condition::Allocations(AllocationsProbe {
         job: job.into(),
-        running: 9,
+        running: 9.into(),
         nodes: None,
         per_node: None,
     });
@@ -232,7 +232,9 @@ async fn a_busy_machine_changes_only_the_verdicts_that_it_can_explain() {
         (hold(1), Verdict::Passed),
         (
             wait_for(
-                Condition::Nodes(NodesProbe { ready: Some(99) }),
+                Condition::Nodes(NodesProbe {
+                    ready: Some(99.into()),
+                }),
                 When::Eventually,
                 Duration::from_secs(1),
             ),
@@ -244,7 +246,9 @@ async fn a_busy_machine_changes_only_the_verdicts_that_it_can_explain() {
         ),
         (
             Step::Expect(Expect::new(
-                Condition::Nodes(NodesProbe { ready: Some(99) }),
+                Condition::Nodes(NodesProbe {
+                    ready: Some(99.into()),
+                }),
                 When::Throughout,
                 Duration::from_secs(1),
             )),
@@ -309,7 +313,9 @@ async fn half_the_speed_excuses_a_missed_limit_and_nothing_else() {
         })
     };
     let watch = Step::Expect(Expect::new(
-        Condition::Nodes(NodesProbe { ready: Some(99) }),
+        Condition::Nodes(NodesProbe {
+            ready: Some(99.into()),
+        }),
         When::Throughout,
         Duration::from_secs(1),
     ));

@@ -68,7 +68,12 @@ fn wait_for_answer(path: &str) -> Step {
 }
 
 fn impossible() -> Step {
-    expect(Condition::Nodes(NodesProbe { ready: Some(99) }), 250)
+    expect(
+        Condition::Nodes(NodesProbe {
+            ready: Some(99.into()),
+        }),
+        250,
+    )
 }
 
 fn inject(fault: Fault, server: u16) -> Step {
@@ -150,7 +155,9 @@ fn reason(report: &Report) -> &str {
 async fn a_timeout_is_never_success() {
     let target = fake(Defects::default()).await;
     let step = expect(
-        Condition::Nodes(NodesProbe { ready: Some(99) }),
+        Condition::Nodes(NodesProbe {
+            ready: Some(99.into()),
+        }),
         UNTIL_ANSWERED,
     );
     let report = run_on(&target, vec![step]).await;

@@ -95,7 +95,11 @@ async fn only_a_heartbeat_after_the_begin_of_the_step_counts() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn only_throughout_counts_a_client_that_has_sent_no_heartbeat_since_its_fault() {
-    let all_ready = || Condition::Nodes(NodesProbe { ready: Some(3) });
+    let all_ready = || {
+        Condition::Nodes(NodesProbe {
+            ready: Some(3.into()),
+        })
+    };
     let cut_off = || {
         Step::Inject(Inject::new(
             Fault::Isolate,
@@ -181,7 +185,12 @@ async fn parallel_waits_for_all_steps_and_reports_the_worst() {
 async fn parallel_runs_all_steps_at_the_same_time() {
     let target = fake(Defects::default()).await;
     // The first step passes only after the second one.
-    let one_is_gone = expect(Condition::Nodes(NodesProbe { ready: Some(2) }), PATIENCE);
+    let one_is_gone = expect(
+        Condition::Nodes(NodesProbe {
+            ready: Some(2.into()),
+        }),
+        PATIENCE,
+    );
     let kill = Step::Inject(Inject::new(
         Fault::Kill,
         AgentSelector::Named(vec![AgentName::new(Role::Client, 1)]),
@@ -214,7 +223,9 @@ async fn never_fails_as_soon_as_the_condition_is_true() {
     let never = |that| Step::Expect(Expect::new(that, When::Never, Duration::from_millis(300)));
     let report = run_on(
         &target,
-        vec![never(Condition::Nodes(NodesProbe { ready: Some(99) }))],
+        vec![never(Condition::Nodes(NodesProbe {
+            ready: Some(99.into()),
+        }))],
     )
     .await;
     assert_eq!(report.verdict, Verdict::Passed, "{report:?}");
@@ -227,7 +238,9 @@ async fn never_fails_as_soon_as_the_condition_is_true() {
 
     // There is no agent left that could answer.
     let mut steps: Vec<Step> = (1..=3).map(|server| inject(Fault::Kill, server)).collect();
-    steps.push(never(Condition::Nodes(NodesProbe { ready: Some(99) })));
+    steps.push(never(Condition::Nodes(NodesProbe {
+        ready: Some(99.into()),
+    })));
     let report = run_on(&target, steps).await;
     assert_eq!(report.verdict, Verdict::Inconclusive, "{report:?}");
     assert!(reason(&report).contains("none can be asked"), "{report:?}");

@@ -7,10 +7,11 @@ use rehearse_nomad::spec::Role;
 use rehearse_nomad::spelling::suggest;
 
 use crate::fault::Fault;
-use crate::grammar::{Keyword, KeywordArguments};
+use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword, KeywordArguments};
 use crate::lists::quoted;
 use crate::pick::{self, AgentSelector, has_role};
 use crate::probe::PROBES;
+use crate::probe::bound::{BOUND_ARGUMENTS, CountBound};
 use crate::scenario::ScenarioProblem;
 use crate::scenario::reader::{Reader, Span, Started};
 use crate::step::{
@@ -112,7 +113,7 @@ impl Reader<'_> {
             BlockLabelKind::Probe => {
                 let word = self.find_word("probe", PROBES, text, place)?;
                 known.extend(word.args);
-                let args = self.parse_arguments(block, &known, Some(text));
+                let args = self.parse_probe_arguments(block, known, text);
                 if !self.problems.is_empty() {
                     return Some((None, args));
                 }
@@ -160,6 +161,30 @@ impl Reader<'_> {
             },
             BlockLabelKind::None => None,
         }
+    }
+
+    /// A probe that counts also takes bounds.
+    fn parse_probe_arguments(
+        &mut self,
+        block: &Block,
+        mut known: Vec<&'static ArgumentSyntax>,
+        probe: &str,
+    ) -> KeywordArguments {
+        let count = known.iter().find_map(|arg| match arg.of {
+            ArgumentType::ExactCount { from } => Some((arg.name, from)),
+            _ => None,
+        });
+        if count.is_some() {
+            known.extend(BOUND_ARGUMENTS);
+        }
+
+        let args = self.parse_arguments(block, &known, Some(probe));
+        if let Some((exact, from)) = count
+            && let Err(message) = CountBound::check(&args, exact, from)
+        {
+            self.add_problem(block.ident.span(), message);
+        }
+        args
     }
 
     pub(in crate::scenario) fn find_word<'t, T>(
