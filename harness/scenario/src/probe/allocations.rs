@@ -4,7 +4,7 @@ use std::fmt;
 
 use async_trait::async_trait;
 use rehearse_nomad::client::cause;
-use rehearse_nomad::client::types::{AllocStub, ClientStatus, Evaluation};
+use rehearse_nomad::client::types::{AllocStub, ClientStatus, Evaluation, TaskState};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::spec::AgentName;
@@ -94,6 +94,9 @@ impl Probe for AllocationsProbe {
             CountBound::Exactly(count) => running == count,
             bound @ CountBound::Between { .. } => {
                 let copies = allocations.iter().filter(|alloc| may_run(alloc)).count();
+                if copies > running {
+                    seen.push_str(&format!("; the tasks of {copies} have not ended"));
+                }
                 running >= bound.lowest() && !bound.is_exceeded_by(copies)
             }
         };
@@ -125,9 +128,10 @@ impl Probe for AllocationsProbe {
                 .job_allocations(job)
                 .await
                 .map_err(|error| error.to_string())?;
-            if let Some(alloc) = all.iter().find(|alloc| {
-                alloc.client_status == ClientStatus::Running && alloc.is_told_to_stop()
-            }) {
+            if let Some(alloc) = all
+                .iter()
+                .find(|alloc| has_running_task(alloc) && alloc.is_told_to_stop())
+            {
                 evidence.push(ProbeEvidence {
                     about: EvidenceSubject::Job(job.to_owned()),
                     time: None,
@@ -152,12 +156,23 @@ impl Probe for AllocationsProbe {
     }
 }
 
-/// Returns whether the servers have not heard of the end of an allocation's tasks, whether it should run or not.
+/// Returns whether a task of an allocation runs, whether it should or not.
+fn has_running_task(alloc: &AllocStub) -> bool {
+    // Nomad calls an allocation pending while its task waits for its `shutdown_delay`.
+    let has_not_ended = |task: &TaskState| {
+        let mut kinds = task.events.iter().map(|event| event.event_type.as_str());
+        kinds.rfind(|kind| ["Started", "Terminated", "Killed"].contains(kind)) == Some("Started")
+    };
+    match alloc.client_status {
+        ClientStatus::Running => true,
+        ClientStatus::Pending => alloc.task_states.values().any(has_not_ended),
+        _ => false,
+    }
+}
+
+/// A disconnected client keeps its tasks.
 fn may_run(alloc: &AllocStub) -> bool {
-    matches!(
-        alloc.client_status,
-        ClientStatus::Running | ClientStatus::Unknown
-    )
+    has_running_task(alloc) || alloc.client_status == ClientStatus::Unknown
 }
 
 /// Returns the allocations that the servers have given up, on clients that are cut off and may still run them.

@@ -121,6 +121,7 @@ impl fmt::Display for CountBound {
             (Some(count), ..) => write!(f, "{count}"),
             (None, lowest, None) => write!(f, "at least {lowest}"),
             (None, 0, Some(highest)) => write!(f, "at most {highest}"),
+            (None, lowest, Some(highest)) if lowest == highest => write!(f, "{highest}"),
             (None, lowest, Some(highest)) => write!(f, "{lowest} to {highest}"),
         }
     }
