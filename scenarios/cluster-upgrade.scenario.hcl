@@ -1,10 +1,11 @@
-# For `--snapshot`, `--agent-config` and `--from`. It has no clients, so no task of a snapshot can run.
+# For `--snapshot`, `--agent-config`, `--from` and `--like`. It has no clients, so no task of a snapshot can run.
 
 scenario "cluster-upgrade" {
   description = "the servers are upgraded one by one: the state is still there, and the new version takes all jobs and agents' files as they are"
 
   needs {
-    nomad = ">= 1.4"
+    servers = 1
+    nomad   = ">= 1.4"
   }
   cluster {
     clients = 0
@@ -13,7 +14,7 @@ scenario "cluster-upgrade" {
   before_upgrade {}
 
   for_each {
-    agents = followers
+    agents = followers_then_leader
 
     upgrade {
       on = each
@@ -21,12 +22,6 @@ scenario "cluster-upgrade" {
     expect "voters" {
       within = var.start_within
     }
-  }
-  upgrade {
-    on = leader
-  }
-  expect "voters" {
-    within = var.start_within
   }
   expect "versions" {
     different = 1

@@ -3,6 +3,7 @@
 
 scenario "leader-failover" {
   description = "the leader crashes: another server takes over, no acknowledged write is lost, the service keeps responding, and the old leader becomes a voter again"
+  tolerates   = "server"
 
   needs {
     servers = 3

@@ -1,8 +1,9 @@
-# One of three zones loses power, with one server and one client. The two other servers are a majority only
-# because each is in a zone of its own. `rehearse lint` checks this for your configuration.
+# Each zone in turn loses power, with all its servers and clients. A zone is the availability zone if that is
+# known, and else the datacenter. The default cluster has three, with a server and a client in each.
 
 scenario "zone-loss" {
-  description = "one of three zones loses power, with a server and a client: the others lead and do its work, and everything recovers afterwards"
+  description = "each zone in turn loses power, with all its agents: the others lead and do its work, and everything recovers afterwards"
+  tolerates   = "zone"
 
   incident {
     what = "The three servers were in only two datacentres, and the cluster lost its majority."
@@ -23,30 +24,34 @@ scenario "zone-loss" {
   start "writer" {
     rate = var.writes
   }
-  inject "kill" {
-    on = ["server-1", "client-1"]
-  }
-  expect "leader" {
-    within = "15s"
-  }
+  for_each {
+    agents = zones
 
-  # A heartbeat every 10 to 20 s, and 10 s of grace. If the leader was in that zone, the new one waits for up
-  # to 5 minutes.
-  expect "service" {
-    job         = "whoami"
-    port        = "http"
-    instances   = 3
-    within      = "6m"
-    measured_as = "service_again_ms"
-  }
-  heal "kill" {}
+    inject "kill" {
+      on = each
+    }
+    expect "leader" {
+      within = "15s"
+    }
 
-  # Autopilot waits for `server_stabilization_time` (10 s), and checks every 2 s.
-  expect "voters" {}
-  expect "nodes" {}
-  expect "allocations" {
-    job     = "whoami"
-    running = 3
+    # A heartbeat every 10 to 20 s, and 10 s of grace. The last zone has the leader, and the new one waits for
+    # up to 5 minutes.
+    expect "service" {
+      job         = "whoami"
+      port        = "http"
+      instances   = 3
+      within      = "6m"
+      measured_as = "service_again_ms"
+    }
+    heal "kill" {}
+
+    # Autopilot waits for `server_stabilization_time` (10 s), and checks every 2 s.
+    expect "voters" {}
+    expect "nodes" {}
+    expect "allocations" {
+      job     = "whoami"
+      running = 3
+    }
   }
   stop {}
 }

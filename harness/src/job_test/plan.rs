@@ -102,7 +102,11 @@ pub fn plan_app(
         |job: &JobProfile| job.is_service && !is_live && jobs_under_test.is_changed(&job.id);
     runs.sort_by_key(|run| (run.seed, position(run).unwrap_or(usize::MAX)));
     let mut planned = Vec::new();
-    for run in runs {
+    for mut run in runs {
+        // `run app` answers for its runs, and is about the jobs. So too few servers only skip the failover.
+        if position(&run).is_some() && jobs_under_test.mode != JobTestMode::JobTest {
+            run.scenario.tolerates = None;
+        }
         let parts = match run.argument.as_str() {
             _ if position(&run).is_none() => vec![RunPurpose::Alone],
             JOB_START => vec![RunPurpose::Start],

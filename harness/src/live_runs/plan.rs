@@ -5,11 +5,13 @@ use std::collections::BTreeSet;
 
 use rehearse_live::attach::MachineCapabilities;
 use rehearse_nomad::client::segment;
+use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::finding::RunFindingKind;
 use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_nomad::target::{AgentInfo, Capability};
 use rehearse_scenario::fault::Fault;
 use rehearse_scenario::guard::{DryRunLimits, DryRunPlan, ExistingJobs, listed};
+use rehearse_scenario::pick::{AgentSelector, ClusterLocations, PickError};
 use rehearse_scenario::runner::RunRequest;
 use rehearse_scenario::scenario::Scenario;
 use rehearse_scenario::step::{ForEach, Parallel, Step};
@@ -106,6 +108,12 @@ impl LiveSession<'_> {
         let is_built_in = run.is_built_in();
         let mut plan = self.prepare(run, is_built_in);
         plan.limits = limits;
+        if let Some(why) = plan.scenario.certain_failure(self.target()).await {
+            plan.effects = vec![format!("It injects nothing, and fails: {why}.")];
+            plan.request.fail_at_once(why);
+            return Ok(plan);
+        }
+
         // A user's scenario may name its jobs anywhere, also in a command.
         let mut suffix = String::new();
         if is_built_in && plan.request.scenario_jobs.is_none() {
@@ -131,7 +139,10 @@ impl LiveSession<'_> {
         });
         if plan.skipped.is_none() {
             plan.skipped = match self.check_jobs(&mut plan).await {
-                Ok(()) => self.assess_risk(&mut plan, run).err(),
+                Ok(()) => match self.locations_for(&plan.scenario).await {
+                    Ok(locations) => self.assess_risk(&mut plan, run, locations).err(),
+                    Err(why) => Some(why),
+                },
                 Err(Stop::Skip(why)) => Some(SkipReason::Obstacle(why)),
                 Err(Stop::Error(failure)) => return Err(failure),
             };
@@ -154,11 +165,29 @@ impl LiveSession<'_> {
         &plan.limits.spared | &protected::nodes(&plan.others, self.request.has_names)
     }
 
+    /// Reads where the agents are, if a step chooses them by that.
+    async fn locations_for(&self, scenario: &Scenario) -> Result<ClusterLocations, SkipReason> {
+        let mut picks = scenario.all_steps().into_iter().filter_map(Step::agents);
+        if !picks.any(|pick| matches!(pick, AgentSelector::Located(..) | AgentSelector::Zones)) {
+            return Ok(ClusterLocations::default());
+        }
+
+        let agents = AgentDirectory::of(self.target());
+        let locations = Box::pin(ClusterLocations::read_with_zones(self.target(), &agents)).await;
+        locations.map_err(|error| SkipReason::Obstacle(PickError::NoLocations(error).to_string()))
+    }
+
     /// Describes what the scenario puts at risk, or returns why it does not run.
-    fn assess_risk(&self, plan: &mut PlannedRun, run: &ScenarioRun) -> Result<(), SkipReason> {
+    fn assess_risk(
+        &self,
+        plan: &mut PlannedRun,
+        run: &ScenarioRun,
+        locations: ClusterLocations,
+    ) -> Result<(), SkipReason> {
         let (steps, no_machines) = (plan.scenario.all_steps(), MachineCapabilities::default());
         let has_only_samples = run.is_built_in() && plan.request.scenario_jobs.is_none();
         let mut agents = self.agents(has_only_samples);
+        agents.locations = locations;
         plan.limits.spared = self.spared(plan);
         // Nomad may place the user's own jobs on none of the free nodes.
         if has_only_samples || self.request.has_names {
@@ -240,7 +269,7 @@ impl LiveSession<'_> {
                 nodes.clone()
             },
             nodes,
-            avoided: BTreeSet::new(),
+            ..Agents::default()
         }
     }
 
@@ -316,9 +345,11 @@ impl LiveSession<'_> {
         if let Some(why) = self.missing_capability(scenario).await {
             return Some(SkipReason::Obstacle(why));
         }
-        scenario
-            .missing_on(self.target())
-            .map(SkipReason::Unsuitable)
+        if let Some(why) = scenario.missing_on(self.target()) {
+            return Some(SkipReason::Unsuitable(why));
+        }
+        let why = scenario.missing_zones(self.target()).await;
+        why.map(SkipReason::Unsuitable)
     }
 
     async fn missing_capability(&self, scenario: &Scenario) -> Option<String> {

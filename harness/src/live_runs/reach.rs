@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_scenario::fault::Fault;
-use rehearse_scenario::pick::AgentSelector;
+use rehearse_scenario::pick::{AgentSelector, ClusterLocations};
 use rehearse_scenario::report::ranges;
 use rehearse_scenario::step::{ForEach, Heal, InRegion, Parallel, Step};
 
@@ -19,6 +19,8 @@ pub(super) struct Agents {
     pub(super) own_nodes: Vec<AgentName>,
     /// A step that may choose any client takes one of these only if there is no other.
     pub(super) avoided: BTreeSet<AgentName>,
+    /// Empty unless a step chooses by them.
+    pub(super) locations: ClusterLocations,
 }
 
 impl Agents {
@@ -160,6 +162,10 @@ impl Reach {
     }
 
     fn follow_for_each(&mut self, agents: &AgentSelector, steps: &[Step]) {
+        if *agents == AgentSelector::Zones {
+            return self.follow_zones(steps);
+        }
+
         let mut each = self.choose(agents);
         each.is_in_turn = true;
         each.words += ", one after the other";
@@ -167,6 +173,16 @@ impl Reach {
         self.follow_in_order(steps);
         // What a turn has not healed adds up.
         self.check_majority(true);
+        self.each = outer;
+    }
+
+    fn follow_zones(&mut self, steps: &[Step]) {
+        let outer = self.each.clone();
+        for (zone, agents) in self.agents.locations.zones().known {
+            self.each = self.choose(&AgentSelector::Named(agents));
+            self.each.words = format!("{} (zone `{zone}`)", self.each.words);
+            self.follow_in_order(steps);
+        }
         self.each = outer;
     }
 
@@ -193,14 +209,21 @@ impl Reach {
             AgentSelector::Followers => (servers.clone(), servers.len().saturating_sub(1)),
             AgentSelector::Minority => (servers.clone(), servers.len().saturating_sub(1) / 2),
             AgentSelector::Majority => (servers.clone(), servers.len() / 2 + 1),
-            AgentSelector::All(Role::Server) => (servers.clone(), servers.len()),
+            AgentSelector::All(Role::Server) | AgentSelector::FollowersThenLeader => {
+                (servers.clone(), servers.len())
+            }
             AgentSelector::Any(Role::Client) => (self.agents.preferred(clients), 1),
             AgentSelector::All(Role::Client) => (clients.clone(), clients.len()),
-            AgentSelector::Everyone => (
+            AgentSelector::Everyone | AgentSelector::Zones => (
                 [&servers[..], clients].concat(),
                 servers.len() + clients.len(),
             ),
             AgentSelector::Named(names) => (names.clone(), names.len()),
+            AgentSelector::Located(kind, name) => {
+                let inside = self.agents.locations.agents_in(*kind, name);
+                let count = inside.len();
+                (inside, count)
+            }
             // Only local clusters have them.
             AgentSelector::ConsulLeader
             | AgentSelector::ConsulMajority
@@ -262,7 +285,6 @@ mod tests {
             ("rolling-restart", 3, false, 0),
             ("quorum-loss-and-recovery", 5, true, 0),
             ("spot-notice", 3, false, 1),
-            ("zone-loss", 3, false, 1),
             ("system-job-and-new-client", 3, false, 2),
             ("all-clients-restart", 3, false, 3),
             ("cluster-stop-start", 3, true, 3),
@@ -273,7 +295,7 @@ mod tests {
                 nodes: clients.clone(),
                 own_nodes: clients.clone(),
                 clients,
-                avoided: BTreeSet::new(),
+                ..Agents::default()
             };
             let scenario = scenarios
                 .iter()

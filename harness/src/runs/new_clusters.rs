@@ -9,7 +9,7 @@ use rehearse_cluster::local::snapshot::Snapshot;
 use rehearse_nomad::spec::{ClusterSpec, DataSize, Role};
 use rehearse_nomad::target::Capability;
 use rehearse_nomad::time_scale::TimeScale;
-use rehearse_scenario::scenario::Scenario;
+use rehearse_scenario::scenario::{Scenario, ToleratedLoss};
 
 use super::{BootedConfiguration, ScenarioRun, runs_on_configuration};
 use crate::job_test::{JobsUnderTest, SupportingJobs};
@@ -155,7 +155,16 @@ impl NewClusters {
     pub(super) fn wrong_agents(&self, scenario: &Scenario, size: &Size) -> Option<String> {
         let name = &scenario.name;
         let (servers, clients) = (usize::from(size.servers), usize::from(size.clients));
-        if !size.is_adopted && (servers < scenario.servers || clients < scenario.clients) {
+        // The run itself reports that.
+        if scenario.failure_with_servers(servers).is_some() {
+            return None;
+        }
+        // How they are spread over the zones may decide the run, too.
+        let may_fail = scenario.tolerates == Some(ToleratedLoss::Zone);
+        if !size.is_adopted
+            && !may_fail
+            && (servers < scenario.servers || clients < scenario.clients)
+        {
             return Some(format!(
                 "scenario `{name}` needs {} servers and {} clients; its cluster would have {servers} and {clients}",
                 scenario.servers, scenario.clients

@@ -418,6 +418,10 @@ async fn complete(
         findings.extend(from.boot.findings(cluster));
     }
     findings.extend(request.findings);
+    let twin = match options.clusters {
+        ClusterSource::New { new, .. } => new.request.twin.as_ref(),
+        ClusterSource::Existing { .. } => None,
+    };
     Ok(RunRequest {
         seed: run.seed,
         folder: Some(options.folder_for(run, history)?),
@@ -425,6 +429,7 @@ async fn complete(
         is_named: run.is_named(),
         listener: printer.listener(&run.scenario.name, cluster),
         cluster_fate: options.cluster_fate(),
+        twin_of: twin.map(|twin| twin.original.clone()),
         findings,
         ..request
     })

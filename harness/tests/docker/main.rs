@@ -142,6 +142,7 @@ fn main() {
         upgrades::forecast::tests(),
         upgrades::snapshots::tests(),
         upgrades::stored::tests(),
+        upgrades::twins::tests(),
         upgrades::bugs::tests(),
     ])
 }

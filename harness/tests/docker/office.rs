@@ -407,7 +407,7 @@ async fn a_skip_that_the_options_show_starts_no_cluster() {
     let sandbox = Sandbox::without_docker().await;
     for (arguments, why) in [
         (
-            "leader-failover --engine=simulator --servers=1",
+            "follower-loss --engine=simulator --servers=1",
             "needs 3 servers",
         ),
         (

@@ -7,6 +7,7 @@ mod fleet;
 mod inventory;
 mod job_health;
 mod killed;
+mod layout;
 mod namespaces;
 #[path = "../needs/mod.rs"]
 mod needs;
@@ -46,6 +47,7 @@ fn main() {
             inventory::tests(),
             job_health::tests(),
             killed::tests(),
+            layout::tests(),
             namespaces::tests(),
             options::tests(),
             proxy::tests(),

@@ -10,7 +10,7 @@ use rehearse_nomad::client::Api;
 use rehearse_nomad::companion::{Companion, Product};
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::poll::rest;
-use rehearse_nomad::spec::{AgentName, HTTP_PORT, RPC_PORT, Role, SERF_PORT};
+use rehearse_nomad::spec::{AgentName, AgentZone, HTTP_PORT, RPC_PORT, Role, SERF_PORT};
 use rehearse_nomad::target::{
     AgentInfo, AgentState, Capability, CertificateKind, ClientTask, ControlError, EngineInfo,
     ExecOutput, Killed, Line, LocalTarget, STOP_WITHIN, Shutdown, Signer, Target, Traffic,
@@ -235,6 +235,10 @@ impl Target for LocalCluster {
 
     fn setting(&self, key: &str) -> Option<&str> {
         self.record.spec.set.get(key).map(String::as_str)
+    }
+
+    fn zones(&self) -> BTreeMap<AgentName, AgentZone> {
+        self.record.spec.zones()
     }
 
     fn fit_sample_job(&self, job: &mut serde_json::Value) {

@@ -233,6 +233,11 @@ impl ClusterRequest {
                 .or_default()
                 .extend(settings);
         }
+        if let Some(twin) = &self.twin {
+            spec.given_zones = Some(twin.zones(&self.spec));
+        } else if given.contains("datacenter") {
+            spec.given_zones = Some(BTreeMap::new());
+        }
         self.client_data.add_settings(&mut spec);
         spec
     }

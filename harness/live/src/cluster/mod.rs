@@ -24,7 +24,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use async_trait::async_trait;
 use rehearse_nomad::client::{Api, ApiError};
 use rehearse_nomad::finding::RunFinding;
-use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::spec::{AgentName, AgentZone};
 use rehearse_nomad::target::{
     AgentInfo, AgentState, Capability, ControlError, EngineInfo, ExecOutput, FaultInterrupted,
     Shutdown, Target,
@@ -102,6 +102,8 @@ pub struct LiveCluster {
     pub(crate) nomad: NomadCluster,
     pub(crate) abilities: MachineCapabilities,
     descriptions: Descriptions,
+    /// From EC2, which also knows those of the servers.
+    zones: BTreeMap<AgentName, AgentZone>,
     /// Limits the scripts that read from all machines at once.
     readers: Semaphore,
     /// The states of agents' processes that scripts have seen end or freeze while their machines are running.
@@ -123,7 +125,12 @@ impl LiveCluster {
         nomad: NomadCluster,
     ) -> Self {
         machines.renew_faults();
+        let zones = discovery.machines.iter().filter_map(|machine| {
+            let zone = &machine.instance.as_ref()?.zone;
+            (!zone.is_empty()).then(|| (machine.agent.name.clone(), AgentZone::Named(zone.clone())))
+        });
         Self {
+            zones: zones.collect(),
             abilities: MachineCapabilities::assumed(&machines, discovery.without_ssm()),
             machines,
             nomad,
@@ -246,6 +253,10 @@ impl Target for LiveCluster {
 
     fn runs_tasks(&self, agent: &AgentName) -> bool {
         self.nomad.runs_tasks(agent)
+    }
+
+    fn zones(&self) -> BTreeMap<AgentName, AgentZone> {
+        self.zones.clone()
     }
 
     fn is_live(&self) -> bool {

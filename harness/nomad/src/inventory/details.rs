@@ -28,6 +28,9 @@ pub struct InventoryDetails {
     /// For a twin. It is never compared.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub capacity: BTreeMap<AgentName, NodeCapacity>,
+    /// The availability zones of the nodes, for a twin. They are never compared.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub zones: BTreeMap<AgentName, String>,
     /// `None` unless the machines were listed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub without_agent: Option<Vec<MachinesWithoutAgent>>,

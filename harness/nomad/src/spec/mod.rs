@@ -8,6 +8,7 @@ mod data_size;
 mod pull;
 mod subnet;
 mod validation;
+mod zones;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,6 +26,7 @@ pub use self::data_size::{DataSize, DataSizeError};
 pub use self::pull::{Pull, PullError};
 pub use self::subnet::{Subnet, SubnetError, parse_network};
 pub use self::validation::{SpecError, SpecProblem};
+pub use self::zones::{AgentZone, ZONE_ATTRIBUTE};
 
 /// Port of the HTTP API (`nomad/config.go`: 4646).
 pub const HTTP_PORT: u16 = 4646;
@@ -81,6 +83,9 @@ pub struct ClusterSpec {
     /// The agents of another configuration that this cluster adopts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub adoption: Option<Adoption>,
+    /// If the layout of the agents is the user's: the zones that their datacenters do not show. See [`Self::zones`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub given_zones: Option<BTreeMap<AgentName, AgentZone>>,
     /// Which images are pulled for jobs.
     #[serde(default, skip_serializing_if = "Pull::is_usual")]
     pub pull: Pull,
@@ -103,6 +108,7 @@ impl ClusterSpec {
             data_size: None,
             all_faults: false,
             adoption: None,
+            given_zones: None,
             pull: Pull::default(),
         }
     }

@@ -8,7 +8,7 @@ mod engine;
 mod local;
 mod network;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::companion::Companion;
 use crate::finding::RunFinding;
-use crate::spec::{AgentName, Arch, Role};
+use crate::spec::{AgentName, AgentZone, Arch, Role};
 
 pub use self::capability::Capability;
 pub use self::client_task::ClientTask;
@@ -207,6 +207,10 @@ pub trait Target: Send + Sync {
     /// Returns the value that the agents were given for a setting, as by `--set`.
     fn setting(&self, _key: &str) -> Option<&str> {
         None
+    }
+    /// Returns the availability zones that Nomad does not report.
+    fn zones(&self) -> BTreeMap<AgentName, AgentZone> {
+        BTreeMap::new()
     }
     /// Returns whether the servers have the state of another cluster, whose nodes are not here.
     fn has_snapshot(&self) -> bool {

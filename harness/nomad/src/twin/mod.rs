@@ -5,12 +5,14 @@
 
 mod allowed;
 mod clients;
+mod configuration;
 mod objects;
 mod omissions;
 mod original;
 mod pools;
 mod room;
 mod settings;
+mod zones;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;

@@ -49,6 +49,8 @@ pub(super) struct OriginalAgent {
     pub rest: Option<Arc<Settings>>,
     pub capacity: Option<NodeCapacity>,
     pub arch: Option<Arch>,
+    /// The availability zone of its node.
+    pub zone: Option<String>,
 }
 
 impl OriginalAgent {
@@ -157,6 +159,8 @@ pub struct NodeGroup {
     /// What the scheduler may use on each node.
     pub cpu_mhz: Option<u64>,
     pub memory_mb: Option<u64>,
+    /// The availability zones that they are in.
+    pub(super) zones: BTreeSet<String>,
     pub(super) agent: OriginalAgent,
 }
 
@@ -190,6 +194,7 @@ impl NodeGroup {
             drivers: has_node.then(|| agent.healthy_drivers()),
             cpu_mhz,
             memory_mb,
+            zones: BTreeSet::new(),
             agent,
         }
     }
@@ -261,6 +266,10 @@ impl OriginalCluster {
                 rest: rest.get(&stored.name).cloned(),
                 capacity: details.capacity.get(&stored.name).copied(),
                 arch: Some(stored.arch),
+                zone: details
+                    .zones
+                    .get(&stored.name)
+                    .map(|zone| crate::escape::line(zone)),
             };
             if stored.role == Role::Client || agent.is_client() {
                 clients.push(agent.clone());
@@ -312,10 +321,12 @@ fn group(clients: Vec<OriginalAgent>) -> Vec<NodeGroup> {
         let parts = [&client.main, &client.rest].map(|part| part.as_ref().map(Arc::as_ptr));
         let kind = (parts, client.capacity, client.arch);
         let position = *positions.entry(kind).or_insert(groups.len());
+        let zone = client.zone.clone();
         if position == groups.len() {
             groups.push(NodeGroup::of(client));
         }
         groups[position].size += 1;
+        groups[position].zones.extend(zone);
     }
     groups.sort_by_key(|group| std::cmp::Reverse(group.size));
     groups

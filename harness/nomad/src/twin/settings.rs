@@ -326,7 +326,7 @@ fn why_not_allowed(key: &str, stored: &Value) -> Option<Omission> {
     }
 }
 
-fn is_default(key: &str, stored: &Value) -> bool {
+pub(super) fn is_default(key: &str, stored: &Value) -> bool {
     let Some((_, defaults)) = DEFAULTS.iter().find(|(known, _)| *known == key) else {
         return *stored == false || *stored == 0;
     };

@@ -213,3 +213,26 @@ fn a_server_with_a_node_also_gives_a_client_of_that_size() {
     });
     assert_eq!(settings_of(&twin, &spec_for(&twin), "client-1"), expected);
 }
+
+#[test]
+fn the_configurations_of_an_original_lack_the_defaults_and_the_other_role() {
+    let server = json!({
+        "server.enabled": true, "client.enabled": false, "client.gc_max_allocs": 50,
+        "telemetry.collection_interval": "1s", "consul.allow_unauthenticated": true,
+    });
+    let client = json!({ "client.enabled": true, "consul.allow_unauthenticated": false });
+    let driver = json!({ "agent.Plugins.raw_exec.Config.no_cgroups": true });
+    let twin = twin_of(&server, &[(2, client, driver)]);
+    let expected = [
+        (Role::Server, json!({ "server": { "enabled": true } })),
+        (
+            Role::Client,
+            json!({
+                "client": { "enabled": true },
+                "consul": { "allow_unauthenticated": false },
+                "plugin": { "raw_exec": { "config": { "no_cgroups": true } } },
+            }),
+        ),
+    ];
+    assert_eq!(twin.original.configurations(), expected);
+}

@@ -1,5 +1,7 @@
 //! Reads an inventory. Each response is flattened at once, so only those in flight take memory.
 
+use std::collections::BTreeMap;
+
 use futures::future::join_all;
 use futures::{StreamExt as _, stream};
 use rehearse_nomad::agent_config;
@@ -10,6 +12,7 @@ use rehearse_nomad::inventory::{
 };
 use rehearse_nomad::readable::{AGENTS_AT_ONCE, ListedAgent, NodeId, ReadOnlyCluster};
 use rehearse_nomad::setting::ValueStorage;
+use rehearse_nomad::spec::{AgentName, ZONE_ATTRIBUTE};
 use rehearse_nomad::timeline;
 use serde_json::{Value, json};
 use tokio::sync::Semaphore;
@@ -66,7 +69,7 @@ pub async fn read(cluster: &dyn ReadOnlyCluster, storage: ValueStorage) -> Inven
         .collect()
         .await;
     answers.sort_by_key(|(index, _)| *index);
-    let (known, rest, nodes, capacities): (_, _, Vec<_>, Vec<_>) =
+    let (known, rest, nodes, capacities, zones): (_, _, Vec<_>, Vec<_>, Vec<_>) =
         answers.into_iter().map(|(_, answers)| answers).collect();
 
     let mut details = None;
@@ -76,11 +79,9 @@ pub async fn read(cluster: &dyn ReadOnlyCluster, storage: ValueStorage) -> Inven
             .into_iter()
             .flatten()
             .chain(down.map(CountedNode::down));
-        let capacities = outline.agents.iter().zip(capacities);
         details = Some(InventoryDetails {
-            capacity: capacities
-                .filter_map(|(agent, capacity)| Some((agent.name.clone(), capacity?)))
-                .collect(),
+            capacity: by_name(&outline.agents, capacities),
+            zones: by_name(&outline.agents, zones),
             machines: by_agent(&outline.agents, rest),
             down: outline.down.iter().map(|node| node.name.clone()).collect(),
             nodes: NodeGroupStates::count(nodes),
@@ -109,6 +110,13 @@ fn agent_report(agent: &ListedAgent) -> AgentReport {
     }
 }
 
+fn by_name<T>(agents: &[ListedAgent], values: Vec<Option<T>>) -> BTreeMap<AgentName, T> {
+    let pairs = agents.iter().zip(values);
+    pairs
+        .filter_map(|(agent, value)| Some((agent.name.clone(), value?)))
+        .collect()
+}
+
 fn by_agent(agents: &[ListedAgent], answers: Vec<Answer>) -> Configuration {
     let named = agents
         .iter()
@@ -117,17 +125,24 @@ fn by_agent(agents: &[ListedAgent], answers: Vec<Answer>) -> Configuration {
     Configuration::of(named.collect())
 }
 
-/// Returns an agent's settings for [`Inventory::configuration`], those for [`InventoryDetails::machines`], and its node.
+/// Returns an agent's settings for [`Inventory::configuration`], those for [`InventoryDetails::machines`], and its node
+/// with its capacity and its availability zone.
 async fn read_agent(
     cluster: &dyn ReadOnlyCluster,
     index: usize,
     servers: &Semaphore,
     storage: ValueStorage,
-) -> (Answer, Answer, Option<CountedNode>, Option<NodeCapacity>) {
+) -> (
+    Answer,
+    Answer,
+    Option<CountedNode>,
+    Option<NodeCapacity>,
+    Option<String>,
+) {
     let own = cluster.agent_self(index).await;
     let known = known_keys(&own);
     if cluster.outline().engine.simulated {
-        return (known, Ok(Default::default()), None, None);
+        return (known, Ok(Default::default()), None, None, None);
     }
     let config = match own {
         Ok(mut own) if known.is_ok() => own["config"].take(),
@@ -142,8 +157,13 @@ async fn read_agent(
         .filter(|node| node.is_object())
         .map(CountedNode::of);
     let capacity = node.as_ref().ok().and_then(NodeCapacity::of);
+    let zone = node
+        .as_ref()
+        .ok()
+        .and_then(|node| node["Attributes"][ZONE_ATTRIBUTE].as_str())
+        .map(str::to_owned);
     let rest = node.map(|node| (of_machine(config, node, storage), Vec::new()));
-    (known, rest, counted, capacity)
+    (known, rest, counted, capacity, zone)
 }
 
 fn known_keys(response: &Result<Value, String>) -> Answer {

@@ -194,7 +194,7 @@ fn every_scenario_that_disturbs_clients_sends_requests() {
             .steps;
         let first = steps
             .iter()
-            .position(Step::disturbs)
+            .position(|step| step.disturbs() || step.inner().iter().any(Step::disturbs))
             .expect("it has a fault");
         steps[..first].iter().find_map(|step| match step {
             Step::Load(start) => Some(start.load.loss),

@@ -2,13 +2,14 @@
 //! before. Random choices use the run's seed, so that a run can be repeated.
 
 mod companion;
+mod location;
 
 use std::fmt;
 use std::time::Duration;
 
 use rand::rngs::StdRng;
 use rand::seq::{IndexedRandom, SliceRandom};
-use rehearse_nomad::client::{Api, SERVER_HOLD};
+use rehearse_nomad::client::{Api, ApiError, SERVER_HOLD};
 use rehearse_nomad::companion::Product;
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::{self, PollError};
@@ -20,6 +21,8 @@ use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword, KeywordArguments};
 use crate::lists::{joined, quoted};
 use crate::probe::leader;
 
+pub use self::location::{ClusterLocations, ClusterZones, LocationKind};
+
 /// A way to choose agents.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -29,6 +32,8 @@ pub enum AgentSelector {
     Follower,
     /// All servers except the leader.
     Followers,
+    /// All servers, the leader last.
+    FollowersThenLeader,
     /// A random agent with this role.
     Any(Role),
     /// As many random servers as possible, but fewer than half.
@@ -39,13 +44,17 @@ pub enum AgentSelector {
     All(Role),
     /// All agents, clients first. Faults are healed in reverse order, so the servers are healed first.
     Everyone,
+    /// All agents of the datacenter, node pool or class with this name.
+    Located(LocationKind, String),
+    /// All agents, of which a `for_each` takes one zone at a time.
+    Zones,
     /// Agents with these names.
     Named(Vec<AgentName>),
     /// The client that runs the first running allocation of a job.
     NodeRunning {
         job: String,
     },
-    /// The current agent of a `for_each`.
+    /// The current agent or zone of a `for_each`.
     Each,
     /// The agents that were chosen by the last step that chose any.
     Last,
@@ -60,6 +69,12 @@ pub enum AgentSelector {
     Vault,
 }
 
+const LOCATION_NAME: &[ArgumentSyntax] = &[ArgumentSyntax::required(
+    "name",
+    ArgumentType::Text,
+    "its name",
+)];
+
 /// The syntax of all ways to choose agents.
 pub(crate) const PICKS: &[Keyword<AgentSelector>] = &[
     Keyword::plain("leader", "the leading server", |_| AgentSelector::Leader),
@@ -69,6 +84,11 @@ pub(crate) const PICKS: &[Keyword<AgentSelector>] = &[
     Keyword::plain("followers", "every server that does not lead", |_| {
         AgentSelector::Followers
     }),
+    Keyword::plain(
+        "followers_then_leader",
+        "every server, with the leader last: the order for a `for_each` that upgrades them",
+        |_| AgentSelector::FollowersThenLeader,
+    ),
     Keyword {
         name: "any",
         about: "a random agent of a role",
@@ -96,6 +116,32 @@ pub(crate) const PICKS: &[Keyword<AgentSelector>] = &[
         "every agent; inside a `region` block, every agent of that region",
         |_| AgentSelector::Everyone,
     ),
+    Keyword {
+        name: "datacenter",
+        about: "every server and client of a datacenter",
+        args: LOCATION_NAME,
+        takes: &[],
+        build: |args| AgentSelector::Located(LocationKind::Datacenter, args.text("name")),
+    },
+    Keyword {
+        name: "node_pool",
+        about: "every client of a node pool",
+        args: LOCATION_NAME,
+        takes: &[],
+        build: |args| AgentSelector::Located(LocationKind::NodePool, args.text("name")),
+    },
+    Keyword {
+        name: "node_class",
+        about: "every client of a node class",
+        args: LOCATION_NAME,
+        takes: &[],
+        build: |args| AgentSelector::Located(LocationKind::NodeClass, args.text("name")),
+    },
+    Keyword::plain(
+        "zones",
+        "only for `for_each`: all agents of one [zone](#zones) after the other, with the leader's zone last",
+        |_| AgentSelector::Zones,
+    ),
     Keyword::plain(
         "minority",
         "random servers: as many as possible, but fewer than half",
@@ -117,9 +163,11 @@ pub(crate) const PICKS: &[Keyword<AgentSelector>] = &[
             job: args.text("job"),
         },
     },
-    Keyword::plain("each", "the current agent; only inside `for_each`", |_| {
-        AgentSelector::Each
-    }),
+    Keyword::plain(
+        "each",
+        "the current agent or zone; only inside `for_each`",
+        |_| AgentSelector::Each,
+    ),
     Keyword::plain("last", "the agents that the last step chose", |_| {
         AgentSelector::Last
     }),
@@ -194,7 +242,7 @@ impl AgentSelector {
     /// Returns whether it needs a server of Nomad that works, to ask it or to choose it.
     pub(crate) fn asks_servers(&self) -> bool {
         match self {
-            Self::NodeRunning { .. } | Self::ConsulBeside { .. } => true,
+            Self::NodeRunning { .. } | Self::ConsulBeside { .. } | Self::Located(..) => true,
             Self::Named(_) | Self::Everyone => false,
             _ => self.may_choose(Role::Server),
         }
@@ -214,11 +262,14 @@ impl AgentSelector {
         match self {
             Self::Any(own) | Self::All(own) => *own == role,
             Self::Named(names) => names.iter().any(|name| has_role(name, role)),
-            Self::NodeRunning { .. } => role == Role::Client,
-            Self::Everyone => true,
-            Self::Leader | Self::Follower | Self::Followers | Self::Minority | Self::Majority => {
-                role == Role::Server
-            }
+            Self::Everyone | Self::Zones | Self::Located(LocationKind::Datacenter, _) => true,
+            Self::NodeRunning { .. } | Self::Located(..) => role == Role::Client,
+            Self::Leader
+            | Self::Follower
+            | Self::Followers
+            | Self::FollowersThenLeader
+            | Self::Minority
+            | Self::Majority => role == Role::Server,
             Self::Each
             | Self::Last
             | Self::ConsulLeader
@@ -255,6 +306,9 @@ impl fmt::Display for AgentSelector {
             Self::Leader => f.write_str("the leader"),
             Self::Follower => f.write_str("a follower"),
             Self::Followers => f.write_str("the followers"),
+            Self::FollowersThenLeader => f.write_str("the servers, the leader last"),
+            Self::Located(kind, name) => write!(f, "all agents of the {kind} `{name}`"),
+            Self::Zones => f.write_str("the zones"),
             Self::Any(role) => write!(f, "any {role}"),
             Self::Minority => f.write_str("a minority of the servers"),
             Self::Majority => f.write_str("a majority of the servers"),
@@ -277,6 +331,8 @@ impl fmt::Display for AgentSelector {
 pub enum PickError {
     #[error("cannot determine the leader: {0}")]
     NoLeader(#[source] PollError),
+    #[error("cannot ask the servers where the agents are: {0}")]
+    NoLocations(#[source] ApiError),
     /// No agent has this role or name.
     #[error("no agent matches {pick}; there are {known}")]
     Nobody {
@@ -309,6 +365,13 @@ impl AgentSelector {
             Self::Leader => vec![find_leader(agents).await?],
             Self::Follower => choose_one(&followers(agents).await?, rng),
             Self::Followers => followers(agents).await?,
+            Self::FollowersThenLeader => {
+                let leader = find_leader(agents).await?;
+                let mut servers = agent_names(agents, Role::Server);
+                servers.sort_by_key(|server| *server == leader);
+                servers
+            }
+            Self::Located(kind, name) => Box::pin(self.located(agents, *kind, name)).await?,
             Self::Any(role) => choose_one(&agent_names(agents, *role), rng),
             Self::Minority => {
                 choose_some(agent_names(agents, Role::Server), rng, |all| (all - 1) / 2)
@@ -317,7 +380,7 @@ impl AgentSelector {
                 choose_some(agent_names(agents, Role::Server), rng, |all| all / 2 + 1)
             }
             Self::All(role) => agent_names(agents, *role),
-            Self::Everyone => {
+            Self::Everyone | Self::Zones => {
                 let mut all = agent_names(agents, Role::Client);
                 all.extend(agent_names(agents, Role::Server));
                 all
@@ -351,6 +414,29 @@ impl AgentSelector {
             });
         }
         Ok(chosen)
+    }
+
+    async fn located(
+        &self,
+        agents: &AgentDirectory,
+        kind: LocationKind,
+        name: &str,
+    ) -> Result<Vec<AgentName>, PickError> {
+        let locations = ClusterLocations::read(agents).await;
+        let locations = locations.map_err(PickError::NoLocations)?;
+        let inside = locations.agents_in(kind, name);
+        if !inside.is_empty() {
+            return Ok(inside);
+        }
+
+        let names = locations.names(kind);
+        let known = if names.is_empty() {
+            format!("no agents with a {kind}")
+        } else {
+            quoted(names)
+        };
+        let pick = self.to_string();
+        Err(PickError::Nobody { pick, known })
     }
 }
 

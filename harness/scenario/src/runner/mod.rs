@@ -77,9 +77,15 @@ use watch::Death;
 
 /// Runs a scenario and restores the cluster. It does not panic, whatever the cluster does; all problems are
 /// in the report.
-pub async fn run(scenario: &Scenario, target: &dyn Target, request: RunRequest) -> Report {
+pub async fn run(scenario: &Scenario, target: &dyn Target, mut request: RunRequest) -> Report {
     // This future is too large to be copied on the stack of a test.
-    spent::accounted(Box::pin(play(scenario, target, request))).await
+    spent::accounted(Box::pin(async move {
+        if let Some(why) = scenario.certain_failure(target).await {
+            request.fail_at_once(why);
+        }
+        play(scenario, target, request).await
+    }))
+    .await
 }
 
 /// Writes the report of a scenario that cannot run on this cluster, or on the one that it would get.
@@ -291,6 +297,9 @@ async fn why_skipped(
     request: &RunRequest,
 ) -> Option<String> {
     if let Some(why) = scenario.missing_on(target) {
+        return Some(format!("scenario `{}` {why}", scenario.name));
+    }
+    if let Some(why) = scenario.missing_zones(target).await {
         return Some(format!("scenario `{}` {why}", scenario.name));
     }
     if let (Some(command), None) = (scenario.first_command(), &request.command_variables) {

@@ -8,11 +8,12 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use rehearse_nomad::finding::RunFinding;
+use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::interrupt::Interrupt;
 use rehearse_nomad::inventory::Inventory;
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::timeline::TimelineListener;
+use rehearse_nomad::twin::OriginalCluster;
 
 use super::{HostProblems, ReportFolder};
 use crate::accept::Criteria;
@@ -46,7 +47,7 @@ pub struct RunRequest {
     pub findings: Vec<RunFinding>,
     /// The user's jobs, if the scenario runs them.
     pub scenario_jobs: Option<ScenarioJobs>,
-    /// What is wrong with the scenario's own jobs. The run fails at once.
+    /// What is wrong with the scenario's own jobs, or with the cluster. The run fails at once.
     pub mistakes: Vec<RunFinding>,
     /// Whether the jobs stay for the next run.
     pub keeps_jobs: bool,
@@ -67,6 +68,8 @@ pub struct RunRequest {
     pub secrets: RunSecrets,
     /// The user's configurations that an upgrade must accept.
     pub agent_files: Vec<UserAgentConfig>,
+    /// The cluster of `--like`, whose settings an upgrade must accept if there are no files.
+    pub twin_of: Option<Arc<OriginalCluster>>,
     /// Whether the command got jobs of the user, also if this run has no clients for them.
     pub has_job_files: bool,
     /// What Nomad does not support in the cluster's upgrade.
@@ -111,10 +114,18 @@ impl RunRequest {
             guard: None,
             secrets: RunSecrets::default(),
             agent_files: Vec::new(),
+            twin_of: None,
             has_job_files: false,
             unsupported: Vec::new(),
             test: TestInputs::default(),
         }
+    }
+
+    /// Makes the run fail before its first step, by no fault of the user's jobs.
+    pub fn fail_at_once(&mut self, why: String) {
+        self.scenario_jobs = None;
+        self.findings.clear();
+        self.mistakes = vec![RunFindingKind::Problem.with(why)];
     }
 
     /// Completes the verdict of its run with what the user has asked for.
@@ -137,6 +148,7 @@ impl RunRequest {
             replaceable_jobs: self.replaceable_jobs.clone(),
             guard: self.guard.clone(),
             agent_files: self.agent_files.clone(),
+            twin_of: self.twin_of.clone(),
             unsupported: self.unsupported.clone(),
             is_patient: self.test.is_patient,
             effect_within: self.test.effect_within,

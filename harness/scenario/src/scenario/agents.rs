@@ -47,7 +47,8 @@ impl Reader<'_> {
         if let Some(arg) = known.args.first() {
             let example = match arg.of {
                 ArgumentType::Role => "server",
-                _ => "\"JOB\"",
+                ArgumentType::Job => "\"JOB\"",
+                _ => "\"NAME\"",
             };
             let message = format!("`{word}` takes {}: `{word}({example})`", arg.of);
             return self.refuse(place, message);
@@ -86,6 +87,7 @@ impl Reader<'_> {
             return self.parse_role(expr);
         }
         match self.evaluate(expr)? {
+            Json::String(name) if arg.of == ArgumentType::Text => Some(ArgumentValue::Text(name)),
             Json::String(job) => match self.check_job(job) {
                 Ok(job) => Some(ArgumentValue::Text(job)),
                 Err(message) => self.refuse(expr.span(), message),

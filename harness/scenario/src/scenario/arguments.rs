@@ -17,7 +17,7 @@ use crate::grammar::{
     ArgumentPresence, ArgumentSyntax, ArgumentType, ArgumentValue, KeywordArguments,
 };
 use crate::probe::bound::BOUND_ARGUMENTS;
-use crate::step::check_path;
+use crate::step::{ForEach, check_path};
 
 /// What is known from other arguments of the same block.
 #[derive(Default)]
@@ -87,7 +87,13 @@ impl Reader<'_> {
         context: &BlockContext,
     ) -> Option<ArgumentValue> {
         match arg.of {
-            ArgumentType::Agents => self.parse_agents(expr),
+            ArgumentType::Agents => match self.parse_agents(expr)? {
+                ArgumentValue::Word("zones", _) if arg.name != ForEach::AGENTS => {
+                    let message = "`zones` only works in `for_each { agents = zones }`";
+                    self.refuse(expr.span(), message)
+                }
+                agents => Some(agents),
+            },
             ArgumentType::Role => self.parse_role(expr),
             _ => {
                 let value = self.evaluate(expr)?;

@@ -16,6 +16,7 @@ mod reader;
 #[cfg(test)]
 mod reference;
 mod script;
+mod tolerance;
 mod value;
 mod variables;
 
@@ -39,6 +40,7 @@ pub use library::{
 };
 pub use problem::{ScenarioProblem, ScriptError};
 pub use script::{ParsedScript, read};
+pub use tolerance::ToleratedLoss;
 pub use variables::ScenarioVariable;
 
 /// The ending of a script's file name.
@@ -57,6 +59,9 @@ pub struct Scenario {
     /// The real incidents that it would have found.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub incidents: Vec<RealIncident>,
+    /// What the cluster must be able to lose, or else the run fails at once.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tolerates: Option<ToleratedLoss>,
     /// The minimum number of servers in each region.
     pub servers: usize,
     /// The minimum number of clients in each region.
@@ -97,6 +102,7 @@ impl Scenario {
             name: name.into(),
             description: description.into(),
             incidents: Vec::new(),
+            tolerates: None,
             servers: 3,
             clients: 3,
             regions: Vec::new(),

@@ -253,6 +253,19 @@ fn bounds_that_cannot_pass_or_cannot_fail_are_rejected() {
 }
 
 #[test]
+fn only_a_loop_takes_zones() {
+    let kill = |on: &str| format!("inject \"kill\" {{\non = {on}\n}}");
+    with_steps(&format!(
+        "for_each {{\nagents = zones\n{}\n}}",
+        kill("each")
+    ))
+    .unwrap();
+    assert!(problems_of(&kill("zones"))[0].contains("only works in `for_each"));
+    assert!(problems_of(&kill("node_pool"))[0].contains("`node_pool(\"NAME\")`"));
+    assert!(problems_of("tolerates = \"rack\"")[0].contains("`tolerates` takes"));
+}
+
+#[test]
 fn every_probe_workload_fault_and_pick_can_be_parsed() {
     for word in PROBES {
         let args = sample_arguments(word.args);

@@ -60,8 +60,8 @@ pub struct StepContext<'t> {
     pub(super) home: String,
     /// The region of the steps, if one was set by a step.
     region: Option<String>,
-    /// The current agent of a `for_each`.
-    each: Option<AgentName>,
+    /// The current agents of a `for_each`.
+    each: Vec<AgentName>,
     /// The position of the current step.
     pub(super) position: StepPosition,
     pub(super) cut: Cut<'t>,
@@ -88,6 +88,8 @@ pub(super) struct SharedState {
     pub searched_outputs: BTreeSet<String>,
     pub output_marks: BTreeMap<JobName, Vec<super::OutputMark>>,
     pub has_excused_step: bool,
+    /// The innermost step that has ended a `for_each`.
+    pub failed_in_loop: Option<super::Step>,
     /// The state before an upgrade.
     pub before: Option<super::upgrade_check::StateBeforeUpgrade>,
     /// What steps have to say in the report.
@@ -149,7 +151,7 @@ impl<'t> StepContext<'t> {
             bootstraps_itself: false,
             journal: None,
             region: None,
-            each: None,
+            each: Vec::new(),
             position: StepPosition::default(),
             cut: futures::future::pending().boxed().shared(),
             before_first_fault: futures::future::ready(()).boxed().shared(),
@@ -278,10 +280,10 @@ impl<'t> StepContext<'t> {
         self.mark_healed(&ActiveFault { fault, agent });
     }
 
-    /// Returns a copy in which `each` is this agent.
-    pub(super) fn with_current_agent(&self, agent: &AgentName) -> Self {
+    /// Returns a copy in which `each` is these agents.
+    pub(super) fn with_current_agents(&self, agents: &[AgentName]) -> Self {
         Self {
-            each: Some(agent.clone()),
+            each: agents.to_vec(),
             ..self.clone()
         }
     }
@@ -328,6 +330,10 @@ impl<'t> StepContext<'t> {
 
     pub(crate) fn violations(&self) -> MutexGuard<'_, Violations> {
         lock(&self.violations)
+    }
+
+    pub(crate) fn failed_in_loop(&self) -> Option<super::Step> {
+        self.lock().failed_in_loop.clone()
     }
 
     /// Returns whether an optional step has failed since the last call.
@@ -408,7 +414,7 @@ impl<'t> StepContext<'t> {
         // the same random numbers in each run with the same seed.
         let mut rng = StdRng::from_rng(&mut *lock(&self.rng));
         let known = match pick {
-            AgentSelector::Each => Some(self.each.iter().cloned().collect()),
+            AgentSelector::Each => Some(self.each.clone()),
             AgentSelector::Last => Some(self.lock().last.clone()),
             _ => None,
         };

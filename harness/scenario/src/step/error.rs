@@ -67,7 +67,9 @@ impl From<PollError> for StepError {
 impl From<PickError> for StepError {
     fn from(error: PickError) -> Self {
         let kind = match error {
-            PickError::NoLeader(_) | PickError::RunsNowhere { .. } => StepFailureKind::TooLate,
+            PickError::NoLeader(_) | PickError::NoLocations(_) | PickError::RunsNowhere { .. } => {
+                StepFailureKind::TooLate
+            }
             PickError::Nobody { .. } => StepFailureKind::NotFound,
         };
         kind.error(error.to_string())

@@ -5,6 +5,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use rehearse_nomad::twin::OriginalCluster;
+
 use crate::accept::Criteria;
 use crate::guard::LiveRunGuard;
 use crate::job::{ScenarioJob, ScenarioJobs};
@@ -22,6 +24,7 @@ pub(crate) struct StepInputs {
     pub(crate) replaceable_jobs: Option<Vec<String>>,
     pub(crate) guard: Option<Arc<LiveRunGuard>>,
     pub(crate) agent_files: Vec<UserAgentConfig>,
+    pub(crate) twin_of: Option<Arc<OriginalCluster>>,
     pub(crate) unsupported: Vec<String>,
     pub(crate) is_patient: bool,
     pub(crate) effect_within: Option<Duration>,

@@ -43,6 +43,7 @@ fn reach(steps: &str, avoided: BTreeSet<AgentName>) -> Reach {
         nodes: names(Role::Client),
         own_nodes: names(Role::Client),
         avoided,
+        ..Agents::default()
     };
     Reach::of(&scenario.steps, agents)
 }

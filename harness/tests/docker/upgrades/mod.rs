@@ -4,6 +4,7 @@ pub mod bugs;
 pub mod forecast;
 pub mod snapshots;
 pub mod stored;
+pub mod twins;
 
 use rehearse_scenario::report::{Report, Verdict};
 

@@ -403,6 +403,7 @@ fn may_replace_containers(step: &Step) -> bool {
     match step {
         Step::Register(_) => true,
         Step::Parallel(parallel) => !parallel.steps.iter().all(|step| step.awaited().is_some()),
+        Step::ForEach(each) => each.steps.iter().any(may_replace_containers),
         _ => step.disturbs(),
     }
 }

@@ -100,7 +100,8 @@ pub(crate) async fn observe(
 ) -> RunObservations {
     let mut seen = RunObservations {
         allocations: failure_watcher.history.finish(context).await,
-        has_waited: failed.is_some_and(has_waited),
+        has_waited: failed
+            .is_some_and(|step| has_waited(context.failed_in_loop().as_ref().unwrap_or(step))),
         end_ms: millis(context.recorder.elapsed()),
         together_ms: millis(context.target.engine().time_scale.exact(TOGETHER)),
         has_failed: failed.is_some(),

@@ -20,7 +20,7 @@ use super::problem::{ScenarioProblem, ScriptError};
 use super::reader::Reader;
 
 /// The arguments of a scenario.
-const SCENARIO_KEYS: [&str; 1] = ["description"];
+const SCENARIO_KEYS: [&str; 2] = ["description", "tolerates"];
 /// The blocks of a scenario that are not steps.
 const OTHER_BLOCKS: [&str; 2] = ["needs", "incident"];
 /// The arguments of `needs`.
@@ -168,6 +168,7 @@ impl Reader<'_> {
         let mut scenario = Scenario::new(name.map(|(name, _)| name).unwrap_or_default(), "");
         let missing = "`scenario` needs a `description`: what it shows, in a sentence";
         scenario.description = self.parse_text(block, "description", missing);
+        scenario.tolerates = self.parse_tolerated_loss(block);
         let incidents = block.body.get_blocks("incident");
         scenario.incidents = incidents.map(|block| self.parse_incident(block)).collect();
         for needs in block.body.get_blocks("needs") {

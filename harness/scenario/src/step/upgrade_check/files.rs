@@ -5,11 +5,12 @@ use std::collections::BTreeMap;
 use rehearse_jobspec::config::hcl::{self, Block, Value};
 use rehearse_jobspec::config::values::settings_of;
 use rehearse_nomad::finding::RunFindingKind;
+use rehearse_nomad::spec::Role;
 use semver::Version;
 
 use super::{Forecast, one_line};
 use crate::lists::joined;
-use crate::step::inputs::UserAgentConfig;
+use crate::step::inputs::{StepInputs, UserAgentConfig};
 use crate::step::{StepContext, StepError};
 
 impl UserAgentConfig {
@@ -52,6 +53,40 @@ impl UserAgentConfig {
             .filter_map(|key| Some((key.clone(), expression(config.get(&key)?)?)))
             .collect()
     }
+}
+
+/// Returns the name and the configuration of each of the user's agents. Files win over the inventory of `--like`, because
+/// they may have the changes for the upgrade already.
+pub(super) fn configurations<'i>(
+    inputs: &'i StepInputs,
+    found: &mut Forecast,
+) -> Vec<(&'i str, Block)> {
+    let files = &inputs.agent_files;
+    let Some(original) = inputs.twin_of.as_ref().filter(|_| files.is_empty()) else {
+        let named = files
+            .iter()
+            .map(|agent| (agent.name.as_str(), agent.config()));
+        return named.collect();
+    };
+
+    let mut all = Vec::new();
+    for (role, settings) in original.configurations() {
+        let name = match role {
+            Role::Server => "inventory:servers",
+            Role::Client => "inventory:clients",
+        };
+        if let Value::Block(config) = hcl::from_json(&settings) {
+            all.push((name, config));
+        }
+    }
+    if !all.is_empty() {
+        let source = &original.source;
+        let text = format!(
+            "the agents' settings in `{source}` were checked against Nomad's upgrade guide"
+        );
+        found.add(RunFindingKind::Note, text);
+    }
+    all
 }
 
 fn expression(value: &Value) -> Option<String> {

@@ -1,6 +1,8 @@
 //! What no program can answer here: the entries of Nomad's upgrade guide and changelog, from 1.7 on. A row is shown only
 //! if it applies to this state or these files. docs/upgrades.md says how each entry is found.
 
+use std::collections::BTreeSet;
+
 use rehearse_jobspec::config::hcl::{self, Block};
 use rehearse_nomad::agent_config::{CLIENT_CONSUL_TOKEN, DOCKER_MODES, TEMPLATES_RESTRICTED};
 use rehearse_nomad::finding::RunFindingKind::{self, Doubt, Problem, Warning};
@@ -232,7 +234,7 @@ const ROWS: &[Row] = &[
                     .filter_map(|task| task["Driver"].as_str())
                     .any(|driver| !BUILT_IN.contains(&driver) && !upgrade.has_plugin(driver))
             },
-            |upgrade| upgrade.sets("client"),
+            |upgrade| upgrade.has_files && upgrade.sets("client"),
         ),
     },
     Row {
@@ -490,8 +492,12 @@ pub(super) fn apply(upgrade: &Upgrade<'_>, found: &mut Forecast) {
         if let Part::Node(applies) = row.applies_to {
             upgrade.about_nodes(&row.since, applies, (row.kind, &start), found);
         }
+        // An inventory has several configurations with one name.
+        let mut named = BTreeSet::new();
         for (name, config) in &upgrade.agents {
-            if matches!(row.applies_to, Part::Agent(applies) if applies(config)) {
+            if matches!(row.applies_to, Part::Agent(applies) if applies(config))
+                && named.insert(name)
+            {
                 found.about_machines(row.kind, &[name], format!("{start}`{name}`"));
             }
         }
@@ -586,6 +592,7 @@ mod tests {
                 jobs: &jobs,
                 nodes: &[value],
                 agents: vec![("a.hcl", config)],
+                has_files: true,
             },
             &mut found,
         );
@@ -653,6 +660,7 @@ mod tests {
                 )],
                 nodes: &[],
                 agents: vec![("a.hcl", hcl::parse(config).unwrap())],
+                has_files: true,
             };
             let mut found = Forecast::default();
             apply(&upgrade, &mut found);

@@ -71,6 +71,8 @@ struct Upgrade<'u> {
     nodes: &'u [Value],
     /// The name and the configuration of each of the user's agents.
     agents: Vec<(&'u str, Block)>,
+    /// Whether those come from files. An inventory does not show a block that sets nothing.
+    has_files: bool,
 }
 
 /// Lists the first few names.
@@ -174,18 +176,14 @@ impl Action for AfterUpgrade {
         let mut found = Forecast::default();
         let now = state::read(&api).await.map_err(StepError::inconclusive)?;
         state::compare(&before.state, &now, &mut found);
-        let agents = context
-            .inputs
-            .agent_files
-            .iter()
-            .map(|agent| (agent.name.as_str(), agent.config()))
-            .collect();
+        let agents = files::configurations(&context.inputs, &mut found);
         let upgrade = Upgrade {
             old: old.clone(),
             new: new.clone(),
             jobs: &before.jobs,
             nodes: &before.nodes,
             agents,
+            has_files: !context.inputs.agent_files.is_empty(),
         };
         jobs::compare(&context.recorder, &api, &upgrade, &mut found)
             .await
