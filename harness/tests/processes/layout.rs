@@ -1,5 +1,8 @@
 //! What the number of servers and the places of the agents decide: `tolerates`, zones, and the picks by location.
 
+use nomad_harness::runs::nomad_variables;
+use rehearse_cluster::cluster::ClusterInternals as _;
+use rehearse_nomad::target::Target as _;
 use serde_json::{Value, json};
 
 use super::Sandbox;
@@ -8,6 +11,7 @@ use super::needs::{MUST_PASS, find};
 crate::tests! {
     a_zone_with_most_servers_fails_and_a_single_zone_proves_nothing: [Agents],
     two_servers_fail_the_failover_but_no_job: [Agents],
+    a_live_cluster_with_one_server_fails_the_failover_without_a_step: [Agents],
     agents_are_picked_by_their_datacenter_pool_and_class: [Agents],
     too_few_zones_and_servers_fail_on_nomad_itself: [Nightly, Agents, Versions],
     a_server_in_each_zone_passes_on_nomad_itself_1_9: [Nightly, Agents, Versions],
@@ -87,6 +91,35 @@ async fn two_servers_fail_the_failover_but_no_job() {
     let test = ["job", "test", "slow.nomad.hcl", &like, "--time-scale=10"];
     expect(&sandbox, &test, 0, TWO_ARE_TOO_FEW).await;
     sandbox.assert_nothing_left().await;
+}
+
+async fn a_live_cluster_with_one_server_fails_the_failover_without_a_step() {
+    let sandbox = Sandbox::new();
+    let cluster = sandbox.builder().servers(1).clients(0);
+    let cluster = cluster.start().await.unwrap();
+    let target = cluster.target();
+    let server = &target.agents()[0];
+    let mark = json!({ "Name": "rehearse-faults-global" });
+    let api = target.api(&server.name);
+    api.post_value("namespace/rehearse-faults-global", &mark)
+        .await
+        .unwrap();
+    let run = async |more: &[&str]| {
+        let mut command = sandbox.rehearse(&["run", "leader-failover", "--target=nomad"]);
+        command.args(more).envs(nomad_variables(target, server));
+        sandbox.texts(command).await
+    };
+
+    let (_, out, err) = run(&[]).await;
+    assert!(
+        out.contains("It injects nothing, and fails"),
+        "{out}\n{err}"
+    );
+    let (code, out, err) = run(&["--yes", "--format=json"]).await;
+    assert_eq!(code, 30, "{out}\n{err}");
+    let reports: Value = serde_json::from_str(&out).expect(&err);
+    assert_eq!(reports[0]["steps"], json!([]));
+    cluster.tear_down().await.unwrap();
 }
 
 async fn agents_are_picked_by_their_datacenter_pool_and_class() {
