@@ -23,6 +23,7 @@
 #   scheduler-VERSION    scheduler soaks, which must find the bugs that docs/scheduler-soak.md lists for this version
 #   upgrade-OLD-NEW      the scenarios that upgrade a cluster
 #   versions             the tests that compare versions of Nomad: known bugs, and upgrades of snapshots
+#   capacity             whether `capacity` gives each of 20 nodes the verdict that it gets alone
 #   vault-VERSION        the scenarios for Vault, on this version
 #   packages             `cargo package`; installs the command from the packages and from git, and runs it
 #   recipes              builds a release archive, and runs the recipes of the manual in a clean Debian; needs root
@@ -62,7 +63,7 @@ parts=(
   conformance-{1.7.7,1.9.7,1.11.3}
   scheduler-{1.6.3,1.7.7,1.9.7,1.11.2}
   upgrade-1.7.7-1.9.7 upgrade-1.9.7-1.11.3
-  vault-2.0.1 packages recipes versions live library features testcontainers bollard shop terraform macos vm vm-live units
+  vault-2.0.1 capacity packages recipes versions live library features testcontainers bollard shop terraform macos vm vm-live units
 )
 upgrades=(server-upgrade client-upgrade upgrade-keeps-everything cluster-upgrade upgrade-and-back)
 of_consul=(consul-{leader-lost,quorum-lost,agent-restarts})
@@ -136,6 +137,7 @@ run_scenarios() {
     clock-jumps identity-renewal-after-failover # only simulated agents have their own clocks
     engine-restart                              # it would end all containers of this machine
     "${of_consul[@]}" vault-away secret-changes # `nomad-tests` runs them
+    capacity                                    # and this one, with a snapshot
   )
   if may_lack netem; then skipped+=(lossy-line slow-line); else install_need netem; fi
   [ "$version" != 1.7.7 ] || skipped+=(client-reboots-offline) # it needs Nomad 1.8
@@ -222,6 +224,10 @@ run_part() {
       ;;
     # In the programs that are left out, `ignored` means that a need is missing.
     ignored) nextest --run-ignored only -E 'not (package(nomad-harness) and kind(test))' ;;
+    capacity)
+      cargo build --quiet --locked --profile "$REHEARSE_TEST_PROFILE" --bin rehearse
+      PLAIN=1 NODES=20 FULL=85 ci/bench-capacity.sh "$target/${REHEARSE_TEST_PROFILE/#dev/debug}/rehearse"
+      ;;
     testcontainers)
       cargo check --locked -p rehearse-cluster --no-default-features --features testcontainers
       REHEARSE_REQUIRE=long,docker cargo test --locked -p rehearse-cluster --no-default-features \

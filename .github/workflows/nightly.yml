@@ -30,6 +30,7 @@ jobs:
           - upgrade-1.7.7-1.9.7
           - upgrade-1.9.7-1.11.3
           - vault-2.0.1
+          - capacity
           - packages
           - recipes
           - versions

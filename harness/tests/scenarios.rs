@@ -32,8 +32,9 @@ const QUICK: [&str; 3] = ["leader-failover", "job-rollout", "mutual-tls-refusals
 
 /// What these clusters never have. Simulated agents support one region, without Consul and Vault, and no test may end
 /// other people's containers.
-const NEVER: [Capability; 5] = [
+const NEVER: [Capability; 6] = [
     Capability::RealNomad,
+    Capability::Snapshot,
     Capability::Federation,
     Capability::Consul,
     Capability::Vault,

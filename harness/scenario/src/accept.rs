@@ -19,17 +19,19 @@ pub enum ConcernKind {
     FailedReload,
     Unhealthy,
     Unplaced,
+    Pinned,
     Invalid,
     NotStarted,
     StandIn,
     Mock,
     Unfinished,
     Unread,
+    Unjudged,
     Skipped,
 }
 
 impl ConcernKind {
-    pub const ALL: [Self; 15] = [
+    pub const ALL: [Self; 17] = [
         Self::LostRequests,
         Self::Outage,
         Self::WrongResponse,
@@ -38,12 +40,14 @@ impl ConcernKind {
         Self::FailedReload,
         Self::Unhealthy,
         Self::Unplaced,
+        Self::Pinned,
         Self::Invalid,
         Self::NotStarted,
         Self::StandIn,
         Self::Mock,
         Self::Unfinished,
         Self::Unread,
+        Self::Unjudged,
         Self::Skipped,
     ];
 
@@ -58,12 +62,14 @@ impl ConcernKind {
             Self::FailedReload => "failed-reload",
             Self::Unhealthy => "unhealthy",
             Self::Unplaced => "unplaced",
+            Self::Pinned => "pinned",
             Self::Invalid => "invalid",
             Self::NotStarted => "not-started",
             Self::StandIn => "stand-in",
             Self::Mock => "mock",
             Self::Unfinished => "unfinished",
             Self::Unread => "unread",
+            Self::Unjudged => "unjudged",
             Self::Skipped => "skipped",
         }
     }

@@ -1,5 +1,7 @@
 //! Runs a scenario in a test.
 
+use std::path::PathBuf;
+
 use futures::future::BoxFuture;
 use rehearse_cluster::cluster::{BuilderInternals as _, ClusterInternals as _, disclose};
 use rehearse_cluster::local::folder_for_test;
@@ -39,6 +41,7 @@ pub struct Rehearsal {
     expected: Verdict,
     builder: Option<ClusterBuilder>,
     terraform: Option<Terraform>,
+    snapshot: Option<PathBuf>,
 }
 
 /// What was read from the user's files, before a cluster is started.
@@ -70,6 +73,7 @@ impl Rehearsal {
             expected: Verdict::Passed,
             builder: None,
             terraform: None,
+            snapshot: None,
         }
     }
 
@@ -160,6 +164,12 @@ impl Rehearsal {
         self
     }
 
+    /// Gives the state in a file of `nomad operator snapshot save` to `capacity` or `cluster-upgrade`, like `--snapshot`.
+    pub fn snapshot(mut self, path: impl Into<PathBuf>) -> Self {
+        self.snapshot = Some(path.into());
+        self
+    }
+
     /// Runs the scenario on a new cluster, and removes that. Of `app`, it returns the report that decides.
     ///
     /// # Errors
@@ -206,6 +216,14 @@ impl Rehearsal {
             jobs_under_test.check_for(request)?;
         }
         let mut new = Box::new(NewClusters::like(request.clone()));
+        if let Some(path) = &self.snapshot {
+            if inputs.runs.iter().all(|run| run.scenario.clients > 0) {
+                return Err(Failure::input(
+                    "only scenarios without clients, such as `capacity`, get the snapshot",
+                ));
+            }
+            new.snapshot = Some(runs::read_snapshot(path)?);
+        }
         if let Some(terraform) = &self.terraform {
             inputs.agent_files = terraform.boot_for_runs(&mut new, &test).await?;
         }
@@ -228,9 +246,9 @@ impl Rehearsal {
     }
 
     async fn on_existing(&self, cluster: &Cluster) -> Result<Outcome, Failure> {
-        if self.builder.is_some() || self.terraform.is_some() {
+        if self.builder.is_some() || self.terraform.is_some() || self.snapshot.is_some() {
             return Err(Failure::input(
-                "`cluster` and `terraform` describe a new cluster: use `run` instead of `run_on`",
+                "`cluster`, `terraform` and `snapshot` describe a new cluster: use `run` instead of `run_on`",
             ));
         }
         let (mut inputs, test) = (self.read(false)?, TestHost::new(cluster.setup().clone()));

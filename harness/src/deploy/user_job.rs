@@ -145,7 +145,7 @@ impl UserJob {
         }) {
             finding = finding.at_all(error.place.map(|place| self.source.site(place.line)));
         }
-        if self.file.values.arguments != self.file.given.arguments {
+        if self.has_placeholders() {
             finding = finding.with_remedy(
                 "; ",
                 "some of its variables have placeholder values: set them with `--job-var`",
@@ -170,6 +170,23 @@ impl UserJob {
     /// Returns what Nomad has made of it, if one has read it.
     pub fn by_nomad(&self) -> Option<Arc<NomadReading>> {
         self.file.by_nomad()
+    }
+
+    /// Returns the job that Nomad has read. Refuses it if a variable has a made-up value.
+    pub(crate) fn as_written(&self, version: &Version) -> Result<serde_json::Value, Failure> {
+        self.check(version)?;
+        let name = self.name();
+        if self.has_placeholders() {
+            let problem =
+                format!("{name}: a variable has no value, which may decide where the job fits");
+            return Err(Failure::input_line(&problem).hint("--job-var NAME=VALUE"));
+        }
+        let printed = self.by_nomad().and_then(|reading| reading.job());
+        printed.ok_or_else(|| Failure::input_line(&format!("{name}: Nomad cannot read this job")))
+    }
+
+    fn has_placeholders(&self) -> bool {
+        self.file.values.arguments != self.file.given.arguments
     }
 
     /// Returns why the default release is too old for it.

@@ -33,7 +33,7 @@ use rehearse_scenario::runner::ReportFolder;
 use rehearse_scenario::scenario::{self, Scenario, ScenarioSource};
 
 pub use self::from::{BootedConfiguration, checks_agent_files, runs_on_configuration};
-pub use self::new_clusters::{NewClusters, Size};
+pub use self::new_clusters::{NewClusters, Size, read_snapshot};
 pub use self::report_lock::ReportLock;
 use self::reporter::FILES;
 pub use self::reporter::{Reporter, RunsSummary};

@@ -1,17 +1,20 @@
 //! Fits the cluster that the user has described to each scenario.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
 use rehearse_cluster::engine::EngineKind;
 use rehearse_cluster::local::ClusterRequest;
 use rehearse_cluster::local::snapshot::Snapshot;
+use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::spec::{ClusterSpec, DataSize, Role};
 use rehearse_nomad::target::Capability;
 use rehearse_nomad::time_scale::TimeScale;
 use rehearse_scenario::scenario::{Scenario, ToleratedLoss};
 
 use super::{BootedConfiguration, ScenarioRun, runs_on_configuration};
+use crate::failure::Failure;
 use crate::job_test::{JobsUnderTest, SupportingJobs};
 use crate::newer_nomad;
 
@@ -193,6 +196,7 @@ impl NewClusters {
             Capability::Vault => self.request.companions.vault.is_none(),
             Capability::RealNomad | Capability::Federation => self.is_simulated(),
             Capability::Upgrade => is_real && request.upgrade_to.is_none(),
+            Capability::Snapshot => self.snapshot.is_none(),
             Capability::Clock => is_real,
             _ => false,
         }
@@ -253,6 +257,12 @@ impl NewClusters {
         request.ephemeral = !keep;
         request
     }
+}
+
+pub fn read_snapshot(path: &Path) -> Result<Arc<Snapshot>, Failure> {
+    Snapshot::read(path).map(Arc::new).map_err(|error| {
+        Failure::input(with_causes(&error)).hint("nomad operator snapshot save FILE")
+    })
 }
 
 fn agent_count(count: usize) -> u16 {

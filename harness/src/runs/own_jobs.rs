@@ -1,13 +1,16 @@
 //! What a worker does with the user's jobs before and after a run.
 
 use rehearse_cluster::docker::probe::EngineReport;
+use rehearse_cluster::engine::EngineRequest;
 use rehearse_cluster::local::LocalCluster;
 use rehearse_scenario::job::JobTestMode;
 use rehearse_scenario::mutex::lock;
 use rehearse_scenario::report::Report;
+use serde_json::Value;
 
 use super::workers::SharedRunQueue;
 use super::{Reporter, RunOptions, ScenarioRun};
+use crate::deploy::read_for_cluster;
 use crate::failure::Failure;
 use crate::job_test::batches::{Capacity, divide};
 use crate::job_test::kept_jobs::{self, RunningJobs};
@@ -63,6 +66,19 @@ pub(super) async fn fit(
     }
     let fitted = fitted?;
     Ok(RunningJobs::new(fitted.scenario_jobs, fitted.findings))
+}
+
+/// Returns the user's jobs as the cluster's Nomad reads them. Nothing is adapted, so no variable may lack its value.
+pub(super) async fn as_written(
+    options: &RunOptions<'_>,
+    jobs_under_test: &JobsUnderTest,
+    cluster: &LocalCluster,
+) -> Result<Vec<Value>, Failure> {
+    let jobs = jobs_under_test.files.all();
+    let engine = EngineRequest::default();
+    read_for_cluster(&jobs, cluster, &engine, options.host.environment).await?;
+    let version = &cluster.record().version;
+    jobs.iter().map(|job| job.as_written(version)).collect()
 }
 
 /// Aims a run of `app` at its jobs. Returns whether there is anything to disturb.

@@ -404,10 +404,12 @@ async fn complete(
     let printer = options.reporter.printer();
     let mut notes = ignored_settings::warnings(cluster).await;
     notes.extend(options.clusters.notes_on(size, run));
+    let twin = match options.clusters {
+        ClusterSource::New { new, .. } => new.request.twin.as_ref(),
+        ClusterSource::Existing { .. } => None,
+    };
     // With the user's jobs, a finding says for which of them it holds.
-    if let (ClusterSource::New { new, .. }, None) = (options.clusters, &request.scenario_jobs)
-        && let Some(twin) = &new.request.twin
-    {
+    if let (Some(twin), None) = (twin, &request.scenario_jobs) {
         notes.extend(twin.note_on_room(&cluster.record().spec));
     }
     let mut findings = Vec::from_iter(notes.iter().map(|note| RunFindingKind::Note.with(note)));
@@ -418,10 +420,6 @@ async fn complete(
         findings.extend(from.boot.findings(cluster));
     }
     findings.extend(request.findings);
-    let twin = match options.clusters {
-        ClusterSource::New { new, .. } => new.request.twin.as_ref(),
-        ClusterSource::Existing { .. } => None,
-    };
     Ok(RunRequest {
         seed: run.seed,
         folder: Some(options.folder_for(run, history)?),
@@ -449,7 +447,11 @@ async fn with_jobs(
     };
     let request = &mut with_jobs.request;
     request.has_job_files = options.watched.is_some();
-    if request.scenario_jobs.is_none()
+    if let Some(jobs_under_test) = options.watched
+        && scenario.checks_capacity()
+    {
+        request.written_jobs = own_jobs::as_written(options, jobs_under_test, cluster).await?;
+    } else if request.scenario_jobs.is_none()
         && options
             .watched
             .is_some_and(|jobs_under_test| jobs_under_test.must_run)

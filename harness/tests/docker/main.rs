@@ -9,6 +9,7 @@ mod applications;
 mod as_written;
 mod broken;
 mod by_hand;
+mod capacity;
 mod checks;
 mod cli;
 mod command;
@@ -98,6 +99,7 @@ fn main() {
         as_written::runs::tests(),
         broken::tests(),
         by_hand::tests(),
+        capacity::tests(),
         checks::tests(),
         cli::tests(),
         command::tests(),

@@ -8,7 +8,7 @@ use rehearse_nomad::finding::RunFindingKind;
 use rehearse_nomad::timeline::Timeline;
 use rehearse_scenario::compare::{Comparison, ComparisonSide, Gate, Tolerances};
 use rehearse_scenario::report::{self, Report};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 crate::tests! {
     reports_escape_hostile_text: [],
@@ -43,9 +43,16 @@ fn with_hostile_text<T: serde::Serialize + serde::de::DeserializeOwned>(text: &s
 }
 
 fn a_report() -> Report {
-    let mut report: Report = with_hostile_text(include_str!(
-        "../../scenario/src/report/html/fixtures/result.json"
-    ));
+    let stored = include_str!("../../scenario/src/report/html/fixtures/result.json");
+    let mut stored: Value = serde_json::from_str(stored).unwrap();
+    let effect = json!({ "job": "", "group": "", "kind": "pinned", "instances": 1, "of": 1, "tries": 1, "reason": "" });
+    stored["capacity"] = json!({
+        "nodes": [{ "name": "", "zone": "", "instances": 1, "cpu_percent": 1, "memory_percent": 1 }],
+        "cases": [{ "event": { "zone": "" }, "tries": 1, "effects": [effect] }],
+        "unplaced": [effect],
+        "on_one_node": [{ "job": "", "group": "", "instances": 1, "node": "" }],
+    });
+    let mut report: Report = with_hostile_text(&stored.to_string());
     report.verdict = report::Verdict::Failed;
     report.reason = Some(HOSTILE.to_owned());
     report.findings = vec![

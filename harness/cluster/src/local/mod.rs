@@ -433,6 +433,9 @@ fn capabilities_with_our_files(
     if stored.consul.is_some() {
         capabilities.push(Capability::Consul);
     }
+    if folder.has_snapshot() {
+        capabilities.push(Capability::Snapshot);
+    }
     let programs = folder.read_programs()?;
     if !programs.is_empty() {
         if can_grow(record, folder) {

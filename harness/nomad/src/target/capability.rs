@@ -61,6 +61,8 @@ pub enum Capability {
     RealNomad,
     /// List the tasks of a client without asking a server.
     ClientState,
+    /// Hold a copy of another cluster's state, on servers without clients.
+    Snapshot,
 }
 
 impl Capability {
@@ -93,6 +95,7 @@ impl Capability {
         Self::AddClient,
         Self::RealNomad,
         Self::ClientState,
+        Self::Snapshot,
     ];
 
     /// Returns the command that enables it, if it depends on an option.
@@ -107,6 +110,9 @@ impl Capability {
             Self::RealNomad => Some("rehearse run --nomad-binary PATH"),
             Self::ClientState => {
                 Some("a local cluster with `--engine binary` or `--engine release`")
+            }
+            Self::Snapshot => {
+                Some("nomad operator snapshot save FILE, and rehearse run --snapshot FILE")
             }
             Self::Fill => Some("rehearse up --data-size 1GiB"),
             Self::RestartEngine => Some(

@@ -23,7 +23,7 @@ use semver::Version;
 
 use self::clients::{CLIENTS_MAX, ChosenClients, ClientNeed};
 use self::omissions::{Omission, Omissions, listed};
-pub use self::original::{NodeGroup, OriginalCluster, StoredText};
+pub use self::original::{NodeGroup, OriginalCluster, ServerPlace, StoredText};
 pub use self::room::CAPACITY_COMMAND;
 use self::room::LargerClients;
 use self::settings::AgentCopy;

@@ -238,6 +238,13 @@ pub struct OriginalCluster {
     pub(super) unread_parts: Vec<String>,
 }
 
+#[derive(Clone, Copy, Debug)]
+pub struct ServerPlace<'o> {
+    pub datacenter: &'o str,
+    /// Only a server that is also a client has one.
+    pub availability_zone: Option<&'o str>,
+}
+
 impl OriginalCluster {
     /// Reads the directory of an inventory, or its file.
     pub fn read(path: &Path) -> Result<Self, InventoryError> {
@@ -305,6 +312,18 @@ impl OriginalCluster {
             objects,
             unread_parts: details.not_read.into_keys().collect(),
         }
+    }
+
+    /// Returns where each server is, unless one was not read.
+    pub fn server_places(&self) -> Option<Vec<ServerPlace<'_>>> {
+        let mut places = Vec::new();
+        for server in &self.server_agents {
+            places.push(ServerPlace {
+                datacenter: server.text("datacenter")?,
+                availability_zone: server.zone.as_deref(),
+            });
+        }
+        Some(places)
     }
 
     /// Returns whether the capabilities of a namespace let its jobs use a driver.

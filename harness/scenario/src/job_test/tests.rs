@@ -130,6 +130,7 @@ fn built_in_scenarios_watch_the_user_job_or_say_why_not() {
         "blue-green",
         "canary-fails-auto-revert",
         "canary-promote",
+        "capacity",
         "client-reboots-offline",
         "clock-jumps",
         "cluster-upgrade",

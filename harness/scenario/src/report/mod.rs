@@ -33,6 +33,7 @@ use serde::{Deserialize, Serialize};
 use self::scheduler::SchedulerReport;
 use crate::job::observed::ObservedJob;
 use crate::scenario::{RealIncident, Scenario};
+use crate::step::capacity::result::CapacityResult;
 
 pub use findings::distinct;
 pub use html::{JobTableHtml, index_page, run_page};
@@ -162,6 +163,8 @@ pub struct Report {
     pub(crate) scheduler: SchedulerReport,
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub(crate) inventory: Option<InventoryDetails>,
+    #[serde(skip_serializing_if = "Option::is_none", default)]
+    pub(crate) capacity: Option<CapacityResult>,
     /// Only after a failure. They have a file of their own.
     #[serde(skip)]
     pub(crate) evaluations: Vec<Evaluation>,
@@ -265,6 +268,7 @@ impl Report {
             lacks_only_proof: false,
             scheduler: SchedulerReport::default(),
             inventory: None,
+            capacity: None,
             evaluations: Vec::new(),
         }
     }

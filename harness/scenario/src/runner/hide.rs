@@ -6,6 +6,7 @@ use rehearse_nomad::secrets::RunSecrets;
 
 use crate::report::{Configuration, Report};
 use crate::scenario::Scenario;
+use crate::step::capacity::result::CapacityResult;
 use crate::step::{PutVariable, Secret, Step};
 
 impl Scenario {
@@ -57,6 +58,13 @@ pub(super) fn in_report(secrets: &RunSecrets, report: &mut Report) {
     for step in &mut report.steps {
         secrets.hide(&mut step.step);
         secrets.hide(&mut step.seen);
+    }
+    for text in report
+        .capacity
+        .iter_mut()
+        .flat_map(CapacityResult::texts_of_jobs)
+    {
+        secrets.hide(text);
     }
     if let Some(configuration) = &mut report.configuration {
         in_configuration(secrets, configuration);

@@ -237,6 +237,7 @@ async fn judge(
         report.findings.extend(failure_watcher.unfinished_waits());
     }
     report.findings.splice(0..0, context.take_findings());
+    report.capacity = context.take_capacity();
     let seen = diagnosis::observe(context, failure_watcher, failed).await;
     let scenario_jobs = request.scenario_jobs.as_ref();
     if request.ignores_jobs {

@@ -49,6 +49,8 @@ pub struct RunRequest {
     pub scenario_jobs: Option<ScenarioJobs>,
     /// What is wrong with the scenario's own jobs, or with the cluster. The run fails at once.
     pub mistakes: Vec<RunFinding>,
+    /// The user's jobs as Nomad has read them, if the scenario submits them to a snapshot's state.
+    pub written_jobs: Vec<serde_json::Value>,
     /// Whether the jobs stay for the next run.
     pub keeps_jobs: bool,
     pub cluster_fate: ClusterFate,
@@ -68,7 +70,7 @@ pub struct RunRequest {
     pub secrets: RunSecrets,
     /// The user's configurations that an upgrade must accept.
     pub agent_files: Vec<UserAgentConfig>,
-    /// The cluster of `--like`, whose settings an upgrade must accept if there are no files.
+    /// The cluster of `--like`, whose settings and servers no snapshot has.
     pub twin_of: Option<Arc<OriginalCluster>>,
     /// Whether the command got jobs of the user, also if this run has no clients for them.
     pub has_job_files: bool,
@@ -106,6 +108,7 @@ impl RunRequest {
             inventory: None,
             mistakes: Vec::new(),
             ignores_jobs: false,
+            written_jobs: Vec::new(),
             keeps_jobs: false,
             cluster_fate: ClusterFate::Stays,
             may_be_secret: |_, _| true,
@@ -143,6 +146,7 @@ impl RunRequest {
             scenario_jobs: self.scenario_jobs.clone(),
             criteria: self.criteria.clone(),
             has_job_files: self.has_job_files,
+            written_jobs: self.written_jobs.clone(),
             is_cluster_new: self.cluster_fate != ClusterFate::Stays,
             command_variables: self.command_variables.clone(),
             replaceable_jobs: self.replaceable_jobs.clone(),

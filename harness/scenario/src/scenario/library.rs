@@ -31,6 +31,7 @@ const SCRIPTS: &[(&str, &str)] = embedded!["scenarios", ".scenario.hcl":
     "broken-reload",
     "canary-fails-auto-revert",
     "canary-promote",
+    "capacity",
     "certificate-rotation",
     "client-loss-after-failover",
     "client-loss",

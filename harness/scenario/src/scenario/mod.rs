@@ -41,6 +41,7 @@ pub use library::{
 pub use problem::{ScenarioProblem, ScriptError};
 pub use script::{ParsedScript, read};
 pub use tolerance::ToleratedLoss;
+pub(crate) use tolerance::keeps_majority;
 pub use variables::ScenarioVariable;
 
 /// The ending of a script's file name.
@@ -96,6 +97,12 @@ pub(crate) fn agents_per_region(target: &dyn Target, role: Role) -> usize {
 }
 
 impl Scenario {
+    /// Returns whether it takes nodes of a snapshot away. It submits the user's jobs as they are written.
+    pub fn checks_capacity(&self) -> bool {
+        let mut steps = self.all_steps().into_iter();
+        steps.any(|step| matches!(step, Step::CheckCapacity(_)))
+    }
+
     /// Returns a scenario without steps, for three servers and three clients.
     pub fn new(name: impl Into<String>, description: impl Into<String>) -> Self {
         Self {

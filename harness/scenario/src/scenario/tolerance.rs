@@ -73,7 +73,7 @@ async fn read_zones(target: &dyn Target) -> Option<ClusterZones> {
     Some(locations.ok()?.zones())
 }
 
-fn keeps_majority(servers: usize, lost: usize) -> bool {
+pub(crate) fn keeps_majority(servers: usize, lost: usize) -> bool {
     2 * lost < servers
 }
 

@@ -19,6 +19,7 @@ use rehearse_nomad::target::Target;
 use rehearse_nomad::timeline::{TimelineEventKind, TimelineRecorder};
 use semver::Version;
 
+use super::capacity::result::CapacityResult;
 use super::inputs::StepInputs;
 use super::jobs::{JobToRemove, Registered};
 use super::journal::RunJournal;
@@ -92,6 +93,7 @@ pub(super) struct SharedState {
     pub failed_in_loop: Option<super::Step>,
     /// The state before an upgrade.
     pub before: Option<super::upgrade_check::StateBeforeUpgrade>,
+    pub capacity: Option<CapacityResult>,
     /// What steps have to say in the report.
     pub findings: Vec<RunFinding>,
     last: Vec<AgentName>,
@@ -412,7 +414,7 @@ impl<'t> StepContext<'t> {
     ) -> Result<Vec<AgentName>, PickError> {
         // Take a separate random generator before anything is awaited. So steps that run at the same time get
         // the same random numbers in each run with the same seed.
-        let mut rng = StdRng::from_rng(&mut *lock(&self.rng));
+        let mut rng = self.new_rng();
         let known = match pick {
             AgentSelector::Each => Some(self.each.clone()),
             AgentSelector::Last => Some(self.lock().last.clone()),
@@ -486,6 +488,15 @@ impl<'t> StepContext<'t> {
 
     pub(crate) fn take_findings(&self) -> Vec<RunFinding> {
         std::mem::take(&mut self.lock().findings)
+    }
+
+    pub(crate) fn take_capacity(&self) -> Option<CapacityResult> {
+        self.lock().capacity.take()
+    }
+
+    /// Returns a generator that follows from the run's seed.
+    pub(super) fn new_rng(&self) -> StdRng {
+        StdRng::from_rng(&mut *lock(&self.rng))
     }
 
     /// Returns all measurements so far, the oldest first.

@@ -19,6 +19,7 @@ pub(crate) struct StepInputs {
     pub(crate) scenario_jobs: Option<ScenarioJobs>,
     pub(crate) criteria: Criteria,
     pub(crate) has_job_files: bool,
+    pub(crate) written_jobs: Vec<serde_json::Value>,
     pub(crate) is_cluster_new: bool,
     pub(crate) command_variables: Option<BTreeMap<String, String>>,
     pub(crate) replaceable_jobs: Option<Vec<String>>,

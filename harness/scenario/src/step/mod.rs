@@ -16,6 +16,7 @@ mod background;
 mod bootstrap;
 mod call;
 mod call_path;
+pub(crate) mod capacity;
 mod changes;
 mod check;
 mod check_addresses;
@@ -173,6 +174,7 @@ steps! {
     Drain(drain::Drain) as drain::FORM,
     AddClient(membership::NewAgent) as membership::ADD_CLIENT,
     WaitForHeartbeats(heartbeats::WaitForHeartbeats) as heartbeats::FORM,
+    CheckCapacity(capacity::CheckCapacity) as capacity::FORM,
 
     TransferLeadership(transfer::TransferLeadership) as transfer::FORM,
     AddServer(membership::NewAgent) as membership::ADD_SERVER,

@@ -59,6 +59,7 @@ const SESSIONS: &[&[&str]] = &[
         "docs/job-test-reference.md",
         "docs/consul-vault.md",
         "docs/upgrades.md",
+        "docs/capacity.md",
         "docs/writing-scenarios.md",
         "docs/running-scenarios.md",
         "docs/scheduler-soak.md",

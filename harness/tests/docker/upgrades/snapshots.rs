@@ -195,7 +195,7 @@ async fn assert_damage_is_refused(sandbox: &Sandbox, snapshot: String) {
     }
 }
 
-fn all_text(path: &Path) -> String {
+pub fn all_text(path: &Path) -> String {
     match path.read_dir() {
         Ok(entries) => entries
             .map(|entry| all_text(&entry.unwrap().path()))

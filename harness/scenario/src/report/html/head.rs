@@ -29,7 +29,10 @@ pub(super) fn head(report: &Report) -> String {
             escaped_with_code(reason)
         ));
     }
-    html.push_str(&details_of_cause(report));
+    // That has a table of its own.
+    if report.capacity.is_none() {
+        html.push_str(&details_of_cause(report));
+    }
     for (kind, class, label) in [
         (RunFindingKind::Problem, "why", "Also"),
         (RunFindingKind::Advice, "why skipped", "Advice"),

@@ -1,6 +1,7 @@
 //! The report of a run as a single HTML page. It contains no scripts and loads no other files.
 
 mod allocations;
+mod capacity;
 mod causes;
 mod charts;
 mod head;
@@ -33,6 +34,7 @@ pub(crate) fn with_evidence(
     logs: &[(AgentName, String)],
 ) -> String {
     let mut body = head::head(report);
+    body.extend(report.capacity.as_ref().map(capacity::capacity));
     body.push_str(&scheduler::broken_rules([report].into_iter()));
     body.push_str(&lanes::timeline(report, timeline, all));
     body.push_str(&tables::steps(report));

@@ -28,7 +28,7 @@ use crate::options::engines::TargetArgs;
 use crate::options::from::BootArgs;
 use crate::options::jobs::JobArgs;
 use crate::options::names;
-use crate::options::upgrade::{check_region, read_snapshot};
+use crate::options::upgrade::check_region;
 use crate::print::output::{self, OutputFormat};
 use crate::print::terminal::TerminalPrinter;
 
@@ -76,7 +76,7 @@ impl UpArgs {
         request.spec.name.clone_from(&self.name);
         request.keep = self.keep;
         if let Some(path) = &self.snapshot {
-            let snapshot = read_snapshot(path)?;
+            let snapshot = nomad_harness::runs::read_snapshot(path)?;
             check_region(&request, &snapshot, context)?;
             request.restore(snapshot);
         }

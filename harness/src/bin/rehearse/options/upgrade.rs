@@ -1,31 +1,23 @@
 //! The options of `run` that describe the cluster which is to be upgraded.
 
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
 use nomad_harness::failure::Failure;
 use rehearse_cluster::local::ClusterRequest;
 use rehearse_cluster::local::snapshot::Snapshot;
 use rehearse_hcl::encoding::read_text;
-use rehearse_nomad::causes::with_causes;
 use rehearse_scenario::runner::UserAgentConfig;
 
 use crate::context::Context;
 
 #[derive(clap::Args)]
 pub struct UpgradeArgs {
-    /// Give the state in this file of `nomad operator snapshot save` to scenarios without clients, e.g. `cluster-upgrade`.
+    /// Give the state in this file of `nomad operator snapshot save` to scenarios without clients: `capacity` and `cluster-upgrade`.
     #[arg(long, value_name = "FILE", conflicts_with = "on")]
     pub snapshot: Option<PathBuf>,
     /// For `cluster-upgrade`: the file or directory that one of your agents gets as `-config`. May be repeated.
     #[arg(long, value_name = "PATH")]
     agent_config: Vec<PathBuf>,
-}
-
-pub fn read_snapshot(path: &Path) -> Result<Arc<Snapshot>, Failure> {
-    Snapshot::read(path).map(Arc::new).map_err(|error| {
-        Failure::input(with_causes(&error)).hint("nomad operator snapshot save FILE")
-    })
 }
 
 /// Refuses a typed `--region` that the snapshot would replace with its own.

@@ -292,7 +292,7 @@ pub(super) const RULES: &[Rule] = &[
         commands: &["run"],
         when: |given| given.no_scenario(|scenario| scenario.clients == 0),
         options: These(&["snapshot"]),
-        why: "here: only scenarios without clients, such as `cluster-upgrade`, get the snapshot",
+        why: "here: only scenarios without clients, such as `capacity`, get the snapshot",
     },
     Rule {
         commands: &["run", "soak"],

@@ -33,7 +33,7 @@ use crate::options::engines;
 use crate::options::from::BootArgs;
 use crate::options::jobs::WatchArgs;
 use crate::options::scenarios::ScenarioArgs;
-use crate::options::upgrade::{UpgradeArgs, check_region, read_snapshot};
+use crate::options::upgrade::{UpgradeArgs, check_region};
 use crate::print::terminal::{StepArgs, TerminalPrinter};
 use crate::print::{lists, output};
 use crate::{app, signals};
@@ -265,9 +265,9 @@ async fn read_jobs(
     jobs_under_test.changes_templates = !exists && has(JOB_TEMPLATE);
     add_client_upgrade(scenarios);
     if context.invocation.is_typed("job")
-        && !scenarios
-            .iter()
-            .any(|(_, scenario)| takes_jobs(scenario) || runs::checks_agent_files(scenario))
+        && !scenarios.iter().any(|(_, scenario)| {
+            takes_jobs(scenario) || scenario.checks_capacity() || runs::checks_agent_files(scenario)
+        })
     {
         let problem = "`--job` has no effect here: none of these scenarios has a sample service that your jobs could replace";
         return Err(Failure::input(problem).hint("rehearse job test DIR"));
@@ -481,7 +481,7 @@ async fn prepare(
         .upgrade
         .snapshot
         .as_deref()
-        .map(read_snapshot)
+        .map(runs::read_snapshot)
         .transpose()?;
     let scenarios = || runs.iter().map(|run| &run.scenario);
     let checks_files = scenarios().any(runs::checks_agent_files);
