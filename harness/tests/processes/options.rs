@@ -1,8 +1,9 @@
-//! The command that repeats a run, and options that carry secrets.
+//! The command that repeats a run, and options that carry secrets or spoil a cluster.
 
 use super::Sandbox;
 
 crate::tests! {
+    a_cluster_that_cannot_place_jobs_is_not_ready: [Agents],
     a_failure_on_a_used_cluster_names_the_earlier_scenarios: [Agents],
     values_of_jobs_reach_no_report_and_the_run_can_be_repeated: [Agents],
 }
@@ -10,6 +11,18 @@ crate::tests! {
 async fn run(sandbox: &Sandbox, line: &str) -> (i32, String) {
     let (code, out, err) = sandbox.run(&Vec::from_iter(line.split(' '))).await;
     (code, out + &err)
+}
+
+async fn a_cluster_that_cannot_place_jobs_is_not_ready() {
+    let sandbox = Sandbox::new();
+    let line = "up --servers 1 --clients 1 --set server.num_schedulers=0";
+    let (code, text) = run(&sandbox, line).await;
+    assert_eq!(code, 20, "{text}");
+    assert!(
+        text.contains("a server schedules jobs: `server-1` has `num_schedulers = 0`"),
+        "{text}"
+    );
+    sandbox.assert_nothing_left().await;
 }
 
 async fn a_failure_on_a_used_cluster_names_the_earlier_scenarios() {

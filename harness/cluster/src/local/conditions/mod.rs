@@ -1,6 +1,7 @@
 //! Waits until a cluster is ready. There is a list of named conditions, which are checked independently
 //! and at the same time. Each unmet condition is reported with its agent, while waiting and at the end.
 
+mod scheduler;
 mod tracker;
 
 use std::fmt;
@@ -99,6 +100,10 @@ impl<'a> RegionConditions<'a> {
                 clients.push(agent);
             }
         }
+        // Servers without clients run no jobs. Those of a snapshot have their schedulers turned off.
+        if !clients.is_empty() {
+            conditions.push(Condition::Scheduler);
+        }
         Self {
             cluster,
             tracker: Tracker::new(region, deadline, progress, &conditions),
@@ -174,6 +179,10 @@ impl<'a> RegionConditions<'a> {
             let (agent, api) = &servers[0];
             let root_key = tracker.wait_for(Condition::RootKey, || check_root_key(agent, api));
             all.push(Box::pin(root_key));
+        }
+        if tracker.lock().contains_key(&Condition::Scheduler) {
+            let scheduler = tracker.wait_for(Condition::Scheduler, || scheduler::check(&servers));
+            all.push(Box::pin(scheduler));
         }
         try_join_all(all).await.map(drop)
     }

@@ -24,6 +24,7 @@ pub(super) enum Condition {
     Voters,
     Autopilot,
     RootKey,
+    Scheduler,
     Nodes,
 }
 
@@ -37,6 +38,7 @@ impl Condition {
             Self::Voters => "every server votes",
             Self::Autopilot => "autopilot is healthy",
             Self::RootKey => "the servers have a root key",
+            Self::Scheduler => "a server schedules jobs",
             Self::Nodes => "every node is ready and eligible, with healthy drivers",
         }
     }
