@@ -524,6 +524,7 @@ mod tests {
         assert_eq!(facts.id, "podman vm /var/lib/containers/storage");
         assert_eq!(facts, engine.facts().await.unwrap());
         assert_eq!(facts.version, "4.3.1 (Podman)");
+        assert!(!engine.has_link_local_addresses());
 
         let volume = VolumePlan {
             name: "data".to_owned(),

@@ -315,6 +315,11 @@ pub trait AgentRuntime: Send + Sync {
         None
     }
 
+    /// Returns whether a container can get a link-local address, such as that of AWS's metadata service.
+    fn has_link_local_addresses(&self) -> bool {
+        true
+    }
+
     /// Returns the path of the engine's socket on its machine, for containers that talk to the engine;
     /// `None` if this was never tested with the engine.
     fn socket(&self) -> Option<String> {

@@ -151,6 +151,10 @@ impl AgentRuntime for Docker {
         ask("make image", &plan.name, request).await.map(drop)
     }
 
+    fn has_link_local_addresses(&self) -> bool {
+        !self.podman
+    }
+
     fn socket(&self) -> Option<String> {
         // This was never tested with Podman.
         (!self.podman).then(|| self.host_socket.clone())

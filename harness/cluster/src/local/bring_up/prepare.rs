@@ -102,6 +102,10 @@ impl Attempt<'_> {
                 "no image here contains the built-in program, which would respond instead of AWS";
             return Ok(Some(CloudJoin::Replaced(why.to_owned())));
         }
+        if !self.docker.has_link_local_addresses() {
+            let why = "Podman cannot give a container the address of AWS's metadata service";
+            return Ok(Some(CloudJoin::Replaced(why.to_owned())));
+        }
         for (arch, program) in programs {
             let label = program.info.label();
             let docker = self.docker.as_ref();
