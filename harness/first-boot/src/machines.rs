@@ -57,10 +57,13 @@ pub async fn boot_machines(
     let mut runs = futures::stream::iter(Vec::from_iter(runs)).buffered(PARALLEL);
     let mut booted = Vec::new();
     while let Some(machine) = runs.next().await {
-        let machine = machine?;
-        show(&machine);
+        if let Ok(machine) = &machine {
+            show(machine);
+        }
         booted.push(machine);
     }
+    // All runs have gone on after an error, because each removes its own container.
+    let booted: Vec<_> = booted.into_iter().collect::<Result<_, _>>()?;
     let fails = !ignored.is_empty() || booted.is_empty() || booted.iter().any(BootedMachine::fails);
     not_run.extend(ignored);
     let made_up = made_up(cluster);

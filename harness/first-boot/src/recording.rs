@@ -16,8 +16,8 @@ use crate::disk::MachineDisk;
 /// What a boot has seen. It contains the machines' files with their secrets.
 #[derive(Default, Serialize, Deserialize)]
 pub struct BootRecording {
-    /// By the machines' addresses. An error says why the user data could not run.
-    pub(crate) machines: BTreeMap<String, Result<UserDataRun, String>>,
+    /// By the machines' addresses.
+    pub(crate) machines: BTreeMap<String, UserDataRun>,
     /// `None` if the agents came up, or were not started.
     pub failed_start: Option<FailedStart>,
 }

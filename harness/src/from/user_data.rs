@@ -116,7 +116,7 @@ impl UserDataHost<'_> {
         };
         let _spinner = self.host.printer.view();
         let read = from_terraform::read_agent_files(cluster, dir, results, &*self.docker, &options);
-        self.unless_interrupted(&options.run, read).await
+        Ok(self.unless_interrupted(&options.run, read).await??)
     }
 
     /// Runs a future that creates containers. After an interrupt, removes them and returns an error.

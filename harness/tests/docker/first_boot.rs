@@ -1,6 +1,7 @@
 //! `rehearse plan --run`, which executes user data.
 
 use std::path::Path;
+use std::process::Command;
 
 use super::Sandbox;
 
@@ -10,6 +11,7 @@ crate::tests! {
     a_script_that_fails_or_loops_is_reported_with_its_line_and_output: [Docker],
     what_root_may_do_on_a_machine_also_works_in_the_container: [Docker],
     problems_of_a_second_run_are_found: [Docker],
+    containers_that_cannot_start_are_the_cause_and_are_removed: [Docker],
     a_cloud_config_is_executed_like_by_cloud_init: [Docker],
     output_that_a_script_sends_to_a_log_and_ignored_errors_are_reported: [Docker],
     a_script_that_does_not_install_nomad_runs_as_if_the_image_had_it: [Docker],
@@ -37,6 +39,35 @@ impl Sandbox {
             serde_json::from_str(&out).unwrap_or_else(|error| panic!("{error}: {out}\n{err}"));
         (code, outcome["booted"][0].clone())
     }
+}
+
+fn docker(arguments: &[&str]) -> String {
+    let output = Command::new("docker").args(arguments).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    String::from_utf8(output.stdout).unwrap()
+}
+
+async fn containers_that_cannot_start_are_the_cause_and_are_removed() {
+    let sandbox = Sandbox::new().await;
+    let archive = sandbox.folder.path().join("empty.tar");
+    std::fs::write(&archive, [0; 1024]).unwrap();
+    let image = format!("localhost/rehearse-test/empty:{}", std::process::id());
+    docker(&["import", archive.to_str().unwrap(), &image]);
+
+    let ours = Path::new(env!("CARGO_MANIFEST_DIR")).join("../terraform");
+    let ours = ours.to_str().unwrap();
+    let var = "operator_cidrs=[\"198.51.100.7/32\"]";
+    for command in [["plan", "--run", ours], ["up", "--from", ours]] {
+        let options = ["-var", var, "--boot-image", &image];
+        let (code, out, err) = sandbox.run(&[&command[..], &options].concat()).await;
+        assert!(
+            code == 10 && err.contains("cannot start container"),
+            "{code}: {out}{err}"
+        );
+        let filter = format!("--filter=ancestor={image}");
+        assert_eq!(docker(&["ps", "--all", "--quiet", &filter]), "");
+    }
+    docker(&["image", "rm", &image]);
 }
 
 async fn the_projects_user_data_succeeds_and_can_run_twice() {

@@ -5,7 +5,6 @@ use std::path::Path;
 
 use futures::StreamExt as _;
 use rehearse_cluster::docker::AgentRuntime;
-use rehearse_nomad::causes;
 use rehearse_plan::aws::{AwsCluster, PlaceholderMatcher, PlannedMachine, sets_up_nomad, words_of};
 
 use super::no_agent::{NoAgent, NoAgents};
@@ -21,14 +20,14 @@ use crate::subjects::subjects_and_skipped;
 use crate::{BootError, BootOptions, BootableMachine};
 
 /// Executes the user data of every machine, and uses the agent's configuration files that it
-/// writes. Only if it cannot be executed does the machine keep the configuration that was found in its text.
+/// writes. Only if it has nothing to run does the machine keep the configuration that was found in its text.
 pub async fn read_agent_files(
     cluster: &mut AwsCluster,
     dir: &Path,
     results: &mut BootResults,
     docker: &dyn AgentRuntime,
     options: &BootOptions,
-) -> BootSummary {
+) -> Result<BootSummary, BootError> {
     let (subjects, _) = subjects_and_skipped(cluster, dir);
     let mut runs = Vec::new();
     for (at, subject) in &subjects {
@@ -36,16 +35,18 @@ pub async fn read_agent_files(
         if nothing_to_run(subject).is_none() {
             let results = &*results;
             runs.push(async move {
-                let runs = run_user_data(docker, subject, options, results, &address).await;
-                (address, runs.map_err(|error| causes::with_causes(&error)))
+                let run = run_user_data(docker, subject, options, results, &address).await;
+                run.map(|run| (address, run))
             });
         }
     }
-    results.recording.machines = futures::stream::iter(runs)
+    // All runs go on after an error, because each removes its own container.
+    let runs: Vec<_> = futures::stream::iter(runs)
         .buffered(PARALLEL)
         .collect()
         .await;
-    summarize(cluster, dir, results)
+    results.recording.machines = runs.into_iter().collect::<Result<_, _>>()?;
+    Ok(summarize(cluster, dir, results))
 }
 
 /// Gives the machines the agents that their recorded user data has set up.
@@ -137,10 +138,8 @@ fn recorded_agent(
     subject: &BootableMachine,
 ) -> Result<AgentSetup, NoAgent> {
     match results.recording.machines.get(address) {
-        Some(Ok(run)) => agent_after(run, subject),
-        Some(Err(why)) => Err(NoAgent::NotRun(why.clone())),
-        None => Err(nothing_to_run(subject)
-            .unwrap_or_else(|| NoAgent::NotRun("it was not recorded".to_owned()))),
+        Some(run) => agent_after(run, subject),
+        None => Err(nothing_to_run(subject).unwrap_or(NoAgent::NotRecorded)),
     }
 }
 
@@ -150,7 +149,7 @@ fn first_boot(
     subject: &BootableMachine,
 ) -> Option<FinishedBoot> {
     let address = &machine.address;
-    let run = results.recording.machines.get(address)?.as_ref().ok()?;
+    let run = results.recording.machines.get(address)?;
     if run.ran.disk.entries.is_empty() {
         return None;
     }

@@ -13,8 +13,8 @@ pub type NoAgents = BTreeMap<String, NoAgent>;
 pub enum NoAgent {
     /// It is no script, for this reason.
     NothingToRun(String),
-    /// Its container could not be run.
-    NotRun(String),
+    /// The recording lacks its machine.
+    NotRecorded,
     /// It failed before it started an agent.
     Failed {
         ended: String,
@@ -39,7 +39,7 @@ impl NoAgent {
             Self::Failed { missing, .. } | Self::NoConfiguration { missing, .. } => {
                 missing.first().map(String::as_str)
             }
-            Self::NothingToRun(_) | Self::NotRun(_) => None,
+            Self::NothingToRun(_) | Self::NotRecorded => None,
         }
     }
 }
@@ -48,7 +48,7 @@ impl fmt::Display for NoAgent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::NothingToRun(why) => write!(f, "it has nothing to run: {why}"),
-            Self::NotRun(why) => f.write_str(why),
+            Self::NotRecorded => f.write_str("it was not recorded"),
             Self::Failed { ended, missing } => {
                 write!(f, "when executed here, it {ended}{}", image_hint(missing))
             }

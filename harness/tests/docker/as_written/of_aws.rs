@@ -112,7 +112,7 @@ fn certificates_of_terraform_need_their_names_uses_and_issuer() {
             DATA,
             &TLS.replace("https_client", "server_hostname"),
         );
-        let ran = &mut recording["machines"][format!("aws_instance.{machine}")]["Ok"]["ran"];
+        let ran = &mut recording["machines"][format!("aws_instance.{machine}")]["ran"];
         let entries = &mut ran["disk"]["entries"];
         for (name, label, address) in [
             ("ca", "CERTIFICATE", "tls_self_signed_cert.ca"),
@@ -147,7 +147,7 @@ fn certificates_of_terraform_need_their_names_uses_and_issuer() {
 
 fn a_boot_with_another_shell_than_that_of_the_system_is_in_doubt() {
     let mut recording = healthy();
-    let disk = &mut recording["machines"]["aws_instance.server"]["Ok"]["ran"]["disk"];
+    let disk = &mut recording["machines"]["aws_instance.server"]["ran"]["disk"];
     disk["entries"]["/rehearse/other-program"] =
         serde_json::json!({ "mode": 0, "user": 0, "group": 0, "content": { "Text": "dash" } });
     let (exit, text) = judge_edited(&[], recording);

@@ -31,7 +31,7 @@ fn a_rewritten_boot_has_the_same_verdict_and_blames_the_same_lines() {
         let [server, client] = [SERVER, CLIENT].map(|file| {
             let machine = &mut recording["machines"]
                 [format!("aws_instance.{}", file.trim_end_matches(".sh"))];
-            let ran = &mut machine["Ok"]["ran"];
+            let ran = &mut machine["ran"];
             rewrite_files(ran, &rewriter.noise());
             rewrite_script(
                 &mut rewriter,
