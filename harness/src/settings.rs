@@ -45,6 +45,7 @@ const ONLY_IN_BLOCK: &[(&str, &[&str])] = &[
     (CLUSTER, &["conformance"]),
     ("fail_on", &["lint"]),
     ("job", &["lint"]),
+    ("once", &["plan"]),
     ("timeout", &["job", "run"]),
     ("timeout", &["plan"]),
 ];

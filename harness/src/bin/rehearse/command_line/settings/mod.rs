@@ -380,6 +380,14 @@ pub(crate) mod tests {
     }
 
     #[test]
+    fn once_at_the_top_does_not_keep_plan_from_running_the_user_data_again() {
+        assert_eq!(value("once = true\n", &["top"], "once"), ["true"]);
+        let plan = ["plan", "--run"];
+        assert_eq!(value("once = true\n", &plan, "once"), ["false"]);
+        assert_eq!(value("plan {\nonce = true\n}\n", &plan, "once"), ["true"]);
+    }
+
+    #[test]
     fn a_key_that_would_set_nothing_is_an_error_that_says_what_to_write() {
         for (text, advice) in [
             ("keep_failed = true", "use `keep`"),
