@@ -100,13 +100,11 @@ impl Comparison {
         if unread > 0 {
             answer += &format!("; {} not read", counted(unread, "part"));
         }
-        for (kind, word) in [
-            (Kind::Redacted, "redacted"),
-            (Kind::NotComparable, "not comparable"),
-        ] {
-            if let count @ 1.. = self.all(kind).count() {
-                answer += &format!("; {count} {word}");
-            }
+        if let secrets @ 1.. = self.all(Kind::Redacted).count() {
+            answer += &format!("; {} not compared", counted(secrets, "secret value"));
+        }
+        if let others @ 1.. = self.all(Kind::NotComparable).count() {
+            answer += &format!("; {} not comparable", counted(others, "item"));
         }
         if self.has(Kind::Expiring) {
             answer = format!("certificates must be renewed; {answer}");

@@ -1,4 +1,5 @@
-//! The known difference between the simulator and Nomad: the simulator's deployments are faster.
+//! The known differences between the simulator and Nomad: the simulator's deployments are faster, and it holds
+//! writes for less time during an election.
 
 use super::outcome::{Comparison, Note};
 use super::runs::MeasureRow;
@@ -21,18 +22,17 @@ const DEPLOYMENT_TIMES: &[&str] = &[
     "scale_up_ms",
 ];
 
-/// How many times as long Nomad may take. On 1.11.3, up to 3.3 was measured.
-const FACTOR: f64 = 4.0;
+/// How many times as long a deployment may take on Nomad. On 1.11.3, up to 3.3 was measured.
+const DEPLOYMENT_FACTOR: f64 = 4.0;
 
 /// Returns the warning that explains the known differences.
 pub(super) fn warning() -> Note {
-    let text = format!(
-        "The simulator's deployments are 2 to 3 times faster than Nomad's. Up to {FACTOR} times is not drift."
-    );
-    Note::new("KNOWN", text)
+    let text = "The simulator deploys faster than Nomad, and holds writes for less time during an election. That \
+                explains the times marked `known`.";
+    Note::new("KNOWN", text.to_owned())
 }
 
-/// Widens the tolerance of a deployment's time, if one side is simulated and faster than the other, real one.
+/// Widens the tolerance of a time that is known to differ, if one side is simulated and faster than the other, real one.
 pub(super) fn widened(
     tolerance: Tolerance,
     name: &str,
@@ -44,15 +44,20 @@ pub(super) fn widened(
         [false, true] => values[1] < values[0],
         _ => false,
     };
-    match tolerance {
-        Tolerance::Ratio { slack, .. }
-            if simulator_is_faster && DEPLOYMENT_TIMES.contains(&name) =>
-        {
-            let times = FACTOR;
-            Tolerance::Ratio { times, slack }
-        }
-        tolerance => tolerance,
+    let Tolerance::Ratio { slack, .. } = tolerance else {
+        return tolerance;
+    };
+    if !simulator_is_faster {
+        return tolerance;
     }
+
+    let times = match name {
+        // These are the writes during an election, which Nomad holds for up to 5 s. Up to 5.5 was measured.
+        "write_ms_p99" => 8.0,
+        _ if DEPLOYMENT_TIMES.contains(&name) => DEPLOYMENT_FACTOR,
+        _ => return tolerance,
+    };
+    Tolerance::Ratio { times, slack }
 }
 
 /// Returns whether a value was compared, and is only within the default tolerance because of the known

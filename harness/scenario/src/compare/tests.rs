@@ -299,7 +299,7 @@ fn the_answer_comes_first_and_the_table_marks_the_differences() {
     not read: configuration and timers: in `one`: an earlier version of rehearse wrote the report
     not read: configuration and timers: in `two`: an earlier version of rehearse wrote the report
     note: SIMULATED: `one` ran on the built-in simulator, whose times are not Nomad's.
-    note: KNOWN: The simulator's deployments are 2 to 3 times faster than Nomad's. Up to 4 times is not drift.
+    note: KNOWN: The simulator deploys faster than Nomad, and holds writes for less time during an election. That explains the times marked `known`.
     compared: 2 scenarios, 0 settings. Never compared: ACL policies, roles and auth methods, registered jobs, variables, AMIs, instance types, firewalls, unit files
     not compared: 4 items; `--verbose` lists them
     ");
@@ -377,7 +377,7 @@ fn only_verdicts_that_prove_something_agree() {
 }
 
 #[test]
-fn a_faster_deployment_of_the_simulator_is_known_up_to_a_limit() {
+fn a_faster_deployment_or_write_of_the_simulator_is_known_up_to_a_limit() {
     // The numbers of drifts and of known differences, which must not depend on the order of the sides.
     let outcome = |name, one: (f64, bool), other: (f64, bool)| {
         let [one, other] =
@@ -398,6 +398,8 @@ fn a_faster_deployment_of_the_simulator_is_known_up_to_a_limit() {
     );
     assert_eq!(outcome("deploy_ms", (1500.0, true), (4500.0, true)), drift);
     assert_eq!(outcome("drain_ms", (1500.0, true), (4500.0, false)), drift);
+    let held = |real| outcome("write_ms_p99", (1100.0, true), (real, false));
+    assert_eq!((held(6000.0), held(12000.0)), (known, drift));
 }
 
 #[test]

@@ -709,7 +709,11 @@ fn each_kind_of_row_agrees_with_each_gate_in_every_output() {
         (Kind::Outlier, "1 outlier", &[0, 0, 31, 0]),
         (Kind::NotRead, "1 part not read", &[0, 31, 31, 31]),
         (Kind::NotRecorded, "1 part not read", &[0, 0, 31, 31]),
-        (Kind::Redacted, "1 redacted", &[0, 0, 31, 0]),
+        (
+            Kind::Redacted,
+            "1 secret value not compared",
+            &[0, 0, 31, 0],
+        ),
         (Kind::NotComparable, " not comparable", &[0, 0, 31, 0]),
         (Kind::LeftOut, "no differences", &[0, 0, 31, 0]),
     ] {
