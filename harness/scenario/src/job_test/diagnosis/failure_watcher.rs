@@ -299,7 +299,11 @@ impl FailureWatcher {
             let late_ms = alloc.created_ms + millis(Duration::from_nanos(min_healthy));
             let last = self.shown.get(&group.title());
             let (since_ms, known) = last.map_or((0.0, ""), |(at_ms, state)| (*at_ms, state));
-            let state = Instance { seen, group, alloc }.facts().join("; ");
+            let instance = Instance { seen, group, alloc };
+            let mut state = instance.facts().join("; ");
+            if group.job.is_service() && instance.passes_checks() {
+                state += ". Nomad must still see that for `min_healthy_time`";
+            }
             if now < late_ms.max(since_ms) + SHOW_AFTER_MS || state == known {
                 continue;
             }

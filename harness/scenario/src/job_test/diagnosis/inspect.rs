@@ -75,7 +75,7 @@ impl CheckResponse {
     /// Returns the response for a message. A page of HTML says no more than its status.
     pub(super) fn summary(&self) -> String {
         let Some(refusal) = &self.refusal else {
-            return "it responds".to_owned();
+            return "it responds to `rehearse`".to_owned();
         };
         let whole = refusal.to_string();
         let start = whole.split(": <").next().unwrap_or_default();

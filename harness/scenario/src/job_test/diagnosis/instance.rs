@@ -112,6 +112,14 @@ impl<'s> Instance<'s> {
         RunFindingSubject::Job(self.group.job.id.clone())
     }
 
+    /// Returns whether it has checks, and passes all of them when this program tries them.
+    pub(super) fn passes_checks(&self) -> bool {
+        self.inspection().is_some_and(|inspection| {
+            let answers = &inspection.answers;
+            !answers.is_empty() && answers.iter().all(|answer| answer.refusal.is_none())
+        })
+    }
+
     /// Returns the state of each task, and the result of each check. They blame nothing.
     pub(super) fn facts(&self) -> Vec<String> {
         let mut facts = Vec::new();
