@@ -59,12 +59,6 @@ pub(super) async fn choose(
     }
 }
 
-/// Returns how many clusters save time. Each takes two cores while it starts, or else must make up for a slower start.
-pub(super) fn worthwhile(machine: &EngineReport, runs: usize) -> usize {
-    let processors = usize::try_from(machine.processors).unwrap_or(usize::MAX);
-    (processors.max(runs) / 2).max(1)
-}
-
 /// Returns whether runs could get in each other's way: the user's commands may share files, an engine has all clusters,
 /// and `--keep` ends at the first failure.
 fn needs_one_by_one(options: &RunOptions<'_>) -> bool {
@@ -111,13 +105,6 @@ mod tests {
         assert_eq!(max_clusters(&machine(4, 16), 6, false), 2);
         assert_eq!(max_clusters(&machine(4, 16), 6, true), 12);
         assert_eq!(max_clusters(&machine(0, 0), 6, true), 1);
-    }
-
-    #[test]
-    fn a_small_machine_starts_a_second_cluster_only_for_several_runs() {
-        let counts = [(2, 2), (2, 4), (4, 2), (1, 1)];
-        let counts = counts.map(|(processors, runs)| worthwhile(&machine(8, processors), runs));
-        assert_eq!(counts, [1, 2, 2, 1]);
     }
 
     #[test]

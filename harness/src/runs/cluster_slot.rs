@@ -96,6 +96,7 @@ impl<'o> ClusterSlot<'o> {
             // Scenarios that need it are skipped with a reason.
             request.spec.data_size = None;
         }
+        let _turn = new.start_turns.wait().await;
         if let Some(from) = new.configuration_for(size) {
             let host = CallingProgram {
                 printer: self.options.reporter.printer(),

@@ -15,6 +15,7 @@ mod own_jobs;
 mod report_lock;
 mod reporter;
 mod selection;
+mod start_turns;
 pub(crate) mod workers;
 
 use std::collections::{BTreeMap, BTreeSet};

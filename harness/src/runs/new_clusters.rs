@@ -13,6 +13,7 @@ use rehearse_nomad::target::Capability;
 use rehearse_nomad::time_scale::TimeScale;
 use rehearse_scenario::scenario::{Scenario, ToleratedLoss};
 
+use super::start_turns::StartTurns;
 use super::{BootedConfiguration, ScenarioRun, runs_on_configuration};
 use crate::failure::Failure;
 use crate::job_test::{JobsUnderTest, SupportingJobs};
@@ -29,6 +30,7 @@ pub struct NewClusters {
     pub supporting_jobs: Option<SupportingJobs>,
     /// The configuration of `--from`.
     pub(super) from: Option<BootedConfiguration>,
+    pub(super) start_turns: StartTurns,
     /// Why the default release is too old for the runs.
     why_newer: OnceLock<String>,
 }
@@ -84,6 +86,7 @@ impl NewClusters {
             snapshot_settings: BTreeMap::new(),
             supporting_jobs: None,
             from: None,
+            start_turns: StartTurns::default(),
             why_newer: OnceLock::new(),
         }
     }

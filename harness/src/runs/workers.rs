@@ -139,12 +139,12 @@ pub async fn run_all(
         let agents = sizes.map(|size| size.agents()).max().unwrap_or(0);
         clusters = cluster_count::choose(options, &machine, agents, is_simulated, &runs).await;
         workers = clusters;
-        if options.cluster_count == ClusterCount::Automatic {
-            workers = workers.min(cluster_count::worthwhile(&machine, runs.len()));
-            if let Some(jobs) = options.watched {
-                workers = workers.min(capacity.copies_of(&jobs.profiles_to_run()));
-            }
+        if options.cluster_count == ClusterCount::Automatic
+            && let Some(jobs) = options.watched
+        {
+            workers = workers.min(capacity.copies_of(&jobs.profiles_to_run()));
         }
+        new.start_turns.limit_to(machine.processors);
     }
     let mut schedule = RunQueue::new(runs, options.watched);
     schedule.may_split = options.reporter.mode() == JobTestMode::JobTest && clusters > 1;
@@ -154,6 +154,9 @@ pub async fn run_all(
     for mut queue in schedule.in_batches(&batches, options.reporter) {
         if has_kept_cluster {
             queue.close();
+        }
+        if workers > 1 {
+            queue.begin_without_faults();
         }
         let queue = Mutex::new(queue);
         for outcome in join_all((0..workers).map(|worker| work(options, &queue, worker))).await {

@@ -67,6 +67,19 @@ impl RunQueue {
         }
     }
 
+    /// Moves a run without faults to the front. The next cluster starts beside the first run, and would slow down
+    /// the recovery from a fault.
+    pub(crate) fn begin_without_faults(&mut self) {
+        let mut alone = self
+            .runs
+            .iter()
+            .take_while(|(_, run)| run.part == RunPurpose::Alone);
+        let index = alone.position(|(_, run)| run.scenario.needs().is_empty());
+        if let Some(run) = index.and_then(|index| self.runs.remove(index)) {
+            self.runs.push_front(run);
+        }
+    }
+
     /// Takes note that a worker has no run, and returns the one that it had.
     pub(crate) fn end_run(&mut self, worker: usize) -> Option<ScenarioRun> {
         let run = self.workers.running.remove(&worker)?;
@@ -185,6 +198,27 @@ mod tests {
         assert_eq!(turns(&mut queue, &[0, 1]), "fitting:1/0 a:1/0");
         queue.close();
         assert_eq!(turns(&mut queue, &[0]), "end");
+    }
+
+    #[test]
+    fn the_first_run_without_faults_can_begin_before_the_others() {
+        let built_in = rehearse_scenario::scenario::built_in();
+        let runs = [
+            "leader-failover",
+            "client-loss",
+            "job-rollout",
+            "job-revert",
+        ]
+        .map(|name| {
+            let scenario = built_in.iter().find(|scenario| scenario.name == name);
+            ScenarioRun::alone(scenario.unwrap().clone(), name.to_owned(), 1)
+        });
+        let mut queue = RunQueue::new(runs.into(), None);
+        queue.begin_without_faults();
+        assert_eq!(
+            turns(&mut queue, &[0, 1, 0, 1]),
+            "job-rollout:1/0 leader-failover:1/0 client-loss:1/0 job-revert:1/0"
+        );
     }
 
     #[test]
