@@ -18,8 +18,8 @@ use crate::print::output::{self, OutputFormat};
 /// Stop, kill or isolate one machine of a live AWS cluster.
 ///
 /// A fault passes the same guard as a run: it needs a marked and healthy cluster, and a dry run, which is
-/// the same command without `--yes`. It does not end by itself. `start`, `resume`, `rejoin` and
-/// `rehearse heal` undo it, and are always allowed.
+/// the same command without `--yes`. Only `isolate` ends by itself, after an hour. `start`, `resume`,
+/// `rejoin` and `rehearse heal` undo a fault, and are always allowed.
 #[derive(clap::Args)]
 pub struct LeverArgs {
     /// What to do.

@@ -33,7 +33,7 @@ pub struct ClusterArgs {
     #[arg(long, default_value_t = EngineKind::Auto)]
     engine: EngineKind,
     /// Nomad version. It is the release to download, the version that the binary must have, or the one that
-    /// simulated agents follow (1.8.0 to 2.0.5) [default: the newest]
+    /// simulated agents follow (1.8.0 to 2.0.5). docs/nomad-versions.md names the default
     #[arg(long, value_name = "VERSION", value_parser = rehearse_cluster::engine::parse_version)]
     nomad_version: Option<semver::Version>,
     /// A Nomad binary. If it is for another architecture than this machine's, add the architecture:
