@@ -169,7 +169,7 @@ fn remove_private_keys(value: &mut Value) {
 /// Most of a disk is the folders and links of the image, which differ from one computer to the next.
 fn remove_system_files(recording: &mut Value) {
     for machine in recording["machines"].as_object_mut().unwrap().values_mut() {
-        let ran = machine.pointer_mut("/Ok/ran").unwrap();
+        let ran = machine.pointer_mut("/ran").unwrap();
         let is_real = ran["disk"]["entries"]
             .get("/rehearse/real-packages")
             .is_some();
