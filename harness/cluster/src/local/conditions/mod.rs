@@ -50,7 +50,7 @@ impl fmt::Display for Missing {
 pub struct NotReadyError {
     /// How long it was waited for.
     pub after: Duration,
-    /// All conditions that were not met at the end, in the order of the list.
+    /// The conditions that were not met at the end, in the order of the list; or only the one that cannot be met.
     pub missing: Vec<Missing>,
     /// Whether waiting longer would not have helped.
     pub hopeless: bool,
@@ -252,16 +252,18 @@ pub(super) async fn again(
 
 fn unready(tracker: &Tracker<'_>, error: &PollError) -> NotReadyError {
     let unmet = tracker.lock();
+    let mut missing = Vec::from_iter(unmet.iter().map(|(condition, (agent, seen))| Missing {
+        condition: tracker.text_of(*condition),
+        agent: agent.clone(),
+        seen: seen.clone(),
+    }));
+    // The other conditions have not had their time.
+    if let PollError::Hopeless { what, .. } = error {
+        missing.retain(|missing| missing.condition == *what);
+    }
     NotReadyError {
         after: tracker.start.elapsed(),
-        missing: unmet
-            .iter()
-            .map(|(condition, (agent, seen))| Missing {
-                condition: tracker.text_of(*condition),
-                agent: agent.clone(),
-                seen: seen.clone(),
-            })
-            .collect(),
+        missing,
         hopeless: matches!(error, PollError::Hopeless { .. }),
     }
 }

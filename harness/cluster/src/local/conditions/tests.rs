@@ -75,3 +75,21 @@ async fn every_unmet_condition_is_reported_after_the_deadline() {
          initializing"
     );
 }
+
+#[tokio::test]
+async fn a_condition_that_cannot_be_met_is_reported_alone() {
+    let progress = ProgressReporter::silent();
+    let conditions = [Condition::Leader, Condition::Scheduler];
+    let deadline = StartDeadline::new(Some(Duration::from_secs(60)), Duration::MAX);
+    let tracker = Tracker::new(None, &deadline, &progress, &conditions);
+    let hopeless = || async {
+        let mut unmet = Unmet::not_yet(None, "none has a scheduler");
+        unmet.hopeless = true;
+        Err::<(), _>(unmet)
+    };
+    let error = tracker.wait_for(Condition::Scheduler, hopeless).await;
+    assert_eq!(
+        unready(&tracker, &error.unwrap_err()).lines(),
+        "\n  missing: a server schedules jobs: none has a scheduler"
+    );
+}
