@@ -20,9 +20,6 @@ inputs:
       For `test` in a pull request or a merge queue, values for the old versions only, such as the image that runs
       today. One NAME=VALUE per line
     default: ""
-  fail-on:
-    description: Any value is an error. List what your team accepts in `accept` of `rehearse.hcl`
-    default: ""
   allow-commands:
     description: For `test`. With `true`, the command of `render` in `rehearse.hcl` may run
     default: "false"
@@ -127,17 +124,12 @@ runs:
         ALLOW_COMMANDS: ${{ inputs['allow-commands'] == 'true' && 'yes' || '' }}
         COMMAND: ${{ inputs.command }}
         CELL: ${{ fromJSON(inputs.cell).name }}
-        FAIL_ON: ${{ inputs['fail-on'] }}
         JOBS: ${{ inputs.jobs }}
         OLD_VARS: ${{ inputs['old-var'] }}
         QUEUE_BASE: ${{ github.event.merge_group.base_sha }}
         VARS: ${{ inputs.var }}
         WHEN: ${{ inputs.when }}
       run: |
-        if [ -n "$FAIL_ON" ]; then
-          echo "::error::Remove the input fail-on. A change that fails or does not run now fails this step, unless accept in rehearse.hcl lists it."
-          exit 2
-        fi
         values=()
         add_values() {
           while IFS= read -r line; do

@@ -50,23 +50,6 @@ const ONLY_IN_BLOCK: &[(&str, &[&str])] = &[
     ("timeout", &["plan"]),
 ];
 
-/// Names that set nothing, with the key to use and a command that has it. No spelling would lead there.
-const REPLACED: &[(&str, &str, &[&str])] = &[
-    ("all", "verbose", &["plan"]),
-    ("base_image", "boot_image", &["plan"]),
-    ("details", "verbose", &["compare"]),
-    ("job_within", "job_timeout", &["up"]),
-    ("jobs", "job", &["lint"]),
-    ("keep_failed", "keep", &["run"]),
-    ("limit", "timeout", &["plan"]),
-    ("notes", "verbose", &["lint"]),
-    ("on", CLUSTER, &["run"]),
-    ("within", "timeout", &["job", "run"]),
-];
-
-/// The names of settings that asked for what always holds.
-const DELETED: [&str; 2] = ["no_fallback", "real_only"];
-
 /// Returns the name of an option in the file. Returns `None` for hidden options and confirmations, which can only be
 /// typed.
 pub fn settable_key(arg: &Arg) -> Option<String> {
@@ -95,47 +78,15 @@ fn required_block(command: &[impl AsRef<str>], key: &str) -> &'static [&'static 
     rule.map_or(&[], |(_, block)| block)
 }
 
-/// Returns the key to use in place of a name that sets nothing.
-pub fn replacement(name: &str) -> Option<&'static str> {
-    let found = REPLACED.iter().find(|(old, ..)| *old == name);
-    found.map(|(_, new, _)| *new)
-}
-
 /// Returns e.g. `job { run { timeout = ... } }`.
 fn in_block(block: &[&str], key: &str) -> String {
     let nest = |inner, name| format!("{name} {{ {inner} }}");
     block.iter().rev().fold(format!("{key} = ..."), nest)
 }
 
-/// Says what to use in place of a name that sets nothing in a block, unless it is only misspelt. `written` turns a key
-/// into its form in the file or the environment.
-pub fn advice(
-    name: &str,
-    command: &Command,
-    path: &[String],
-    written: fn(&str) -> String,
-) -> Option<String> {
+/// Says why the name of an option sets nothing in a block. Returns `None` if no option has this name.
+pub fn advice(name: &str, command: &Command, path: &[String]) -> Option<String> {
     let options = options_below(command, path);
-    if let Some((_, new, owner)) = REPLACED.iter().find(|(old, ..)| *old == name)
-        && options.iter().any(|(_, option, _)| option == new)
-    {
-        return Some(match required_block(owner, new) {
-            [] => format!("use `{}`", written(new)),
-            block if path.is_empty() => {
-                format!("use `{}` in rehearse.hcl", in_block(block, new))
-            }
-            _ => format!("use `{new}` in the block of the command"),
-        });
-    }
-
-    if DELETED.contains(&name) {
-        return Some("remove it, because that is the default now".to_owned());
-    }
-
-    if name == "fail_on" && path.first().is_some_and(|block| block == "job") {
-        return Some("remove it: every finding counts, until you list it in `accept`".to_owned());
-    }
-
     let users = options.iter().filter(|(_, option, _)| option == name);
     let blocks = users.map(|(user, ..)| required_block(user, name));
     let blocks = Vec::from_iter(blocks.map(|block| format!("`{}`", in_block(block, name))));
@@ -377,10 +328,6 @@ impl Reader<'_> {
             let mut message = problems.swap_remove(0);
             if suits_others {
                 message += ". Put it in the blocks of the commands that it is for";
-            } else if let Some((_, new, owner)) = REPLACED.iter().find(|(old, ..)| *old == name)
-                && path.is_empty()
-            {
-                message += &format!(". Did you mean `{}`?", in_block(owner, new));
             }
             return Err(self.at(&attribute.value, message));
         }
@@ -453,7 +400,7 @@ fn is_outside_hostname(host: &str) -> bool {
 
 /// Returns the message about a name that is no key in the block of a command.
 fn unknown(name: &str, command: &Command, path: &[String]) -> String {
-    if let Some(advice) = advice(name, command, path, str::to_owned) {
+    if let Some(advice) = advice(name, command, path) {
         return format!("`{name}` cannot be set here: {advice}");
     }
     let options = options_below(command, path);

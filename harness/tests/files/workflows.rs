@@ -26,7 +26,6 @@ crate::tests! {
     the_workflow_and_the_matrix_have_all_that_the_nightly_script_runs: [],
     an_unknown_version_or_part_is_refused_before_anything_runs: [],
     the_action_saves_its_caches_whatever_the_verdict: [],
-    the_action_refuses_fail_on: [],
     the_action_passes_each_line_of_values_as_one_argument: [],
 }
 
@@ -459,7 +458,6 @@ fn run_action(variables: &str) -> (Option<i32>, String) {
         .into_iter()
         .find(|step| step["id"] == "rehearse")
         .unwrap();
-    assert_eq!(step["env"]["FAIL_ON"], "${{ inputs['fail-on'] }}");
     assert_eq!(step["env"]["VARS"], "${{ inputs.var }}");
     assert_eq!(step["env"]["OLD_VARS"], "${{ inputs['old-var'] }}");
     let files = [
@@ -468,15 +466,6 @@ fn run_action(variables: &str) -> (Option<i32>, String) {
     ];
     let line = format!("GITHUB_BASE_REF= COMMAND=test JOBS=jobs {variables} bash -e step");
     super::job_sources::shell(&files, &line)
-}
-
-fn the_action_refuses_fail_on() {
-    let (code, text) = run_action("FAIL_ON=worse");
-    assert_eq!(code, Some(2), "{text}");
-    assert!(
-        text.contains("accept in rehearse.hcl") && !text.contains("--report"),
-        "{text}"
-    );
 }
 
 fn the_action_passes_each_line_of_values_as_one_argument() {

@@ -5,7 +5,6 @@ use std::ffi::OsString;
 
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, Command};
-use nomad_harness::settings;
 use rehearse_nomad::escape;
 use rehearse_scenario::fault::Fault;
 
@@ -132,10 +131,7 @@ fn for_option(path: &str, command: &Command, word: &str) -> Option<String> {
     }
     let shown = command.get_arguments().filter(|arg| !arg.is_hide_set());
     let options = Vec::from_iter(shown.filter_map(Arg::get_long));
-    let replacement = settings::replacement(&settings::key(name));
-    let mut replacing = options.iter().copied();
-    let replacing = replacing.find(|option| replacement == Some(&settings::key(option)));
-    match mistyped(name, options.into_iter()).or(replacing) {
+    match mistyped(name, options.into_iter()) {
         // It is after `--`.
         Some(option) if typed.strip_prefix("--") == Some(option) => None,
         Some(option) if option == name => Some(format!("write two plain dashes: '--{option}'")),

@@ -390,22 +390,8 @@ pub(crate) mod tests {
     #[test]
     fn a_key_that_would_set_nothing_is_an_error_that_says_what_to_write() {
         for (text, advice) in [
-            ("keep_failed = true", "use `keep`"),
-            ("soak { keep_failed = true }", "use `keep`"),
-            ("details = true", "use `verbose`"),
-            ("notes = true", "use `verbose`"),
-            ("all = true", "use `verbose`"),
-            ("job_within = 5", "use `job_timeout`"),
-            ("within = 5", "`job { run { timeout = ... } }`"),
-            ("limit = 5", "`plan { timeout = ... }`"),
-            ("on = \"a\"", "`run { cluster = ... }`"),
-            ("soak { on = \"a\" }", "use `cluster`"),
-            ("plan { base_image = \"a\" }", "use `boot_image`"),
-            ("lint { jobs = [\"a\"] }", "use `job`"),
-            ("jobs = [\"a\"]", "`lint { job = ... }`"),
-            ("jobs = \"a\"", "`lint { job = ... }`"),
+            ("all = true", "`config { all = ... }`"),
             ("fail_on = \"error\"", "`lint { fail_on = ... }`"),
-            ("job {\n test { fail_on = \"worse\" }\n}", "`accept`"),
             ("region = [\"a\", \"b\"]", "Put it in the blocks"),
         ] {
             let read = settings::read(FILE, text, &Cli::command(), &refused);

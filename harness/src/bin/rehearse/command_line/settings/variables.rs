@@ -16,15 +16,12 @@ pub fn check(
         .iter()
         .filter_map(|(path, _, arg)| settings::variable(path, arg));
     let known = Vec::from_iter(known);
-    let as_variable = |key: &str| PREFIX.to_owned() + &key.to_uppercase();
 
     let mut problems = Vec::new();
-    for (name, value) in variables.filter(|(_, value)| !value.is_empty()) {
-        // This is a number of clusters, but its name suggests job files.
-        let is_mistaken = name == "REHEARSE_JOBS" && value.parse::<u16>().is_err();
+    for (name, _) in variables.filter(|(_, value)| !value.is_empty()) {
         if let Some(rest) = name.strip_prefix(PREFIX)
-            && (!known.contains(&name) || is_mistaken)
-            && let Some(advice) = settings::advice(&rest.to_lowercase(), command, &[], as_variable)
+            && !known.contains(&name)
+            && let Some(advice) = settings::advice(&rest.to_lowercase(), command, &[])
         {
             let problem = format!("the variable `{name}` sets nothing: {advice}");
             problems.push((escape::line(&problem), None));
@@ -46,14 +43,7 @@ mod tests {
     #[test]
     fn a_variable_that_sets_nothing_is_an_error_that_says_what_to_use() {
         for (name, advice) in [
-            ("KEEP_FAILED", "use `REHEARSE_KEEP`"),
-            ("REAL_ONLY", "remove it"),
-            ("NOTES", "use `REHEARSE_VERBOSE`"),
-            ("ALL", "use `REHEARSE_VERBOSE`"),
-            ("JOB_WITHIN", "use `REHEARSE_JOB_TIMEOUT`"),
-            ("WITHIN", "`job { run { timeout = ... } }`"),
-            ("ON", "`run { cluster = ... }`"),
-            ("JOBS", "`lint { job = ... }`"),
+            ("ALL", "`config { all = ... }`"),
             ("FAIL_ON", "`lint { fail_on = ... }`"),
             // They change live clusters, or end all containers.
             ("YES", "confirmation"),
