@@ -8,14 +8,19 @@ use nomad_harness::Cluster;
 use rehearse_cluster::cluster::BuilderInternals as _;
 use rehearse_cluster::local::StateRoot;
 use rehearse_live::cluster::{MachineChange, MachineJournal};
+use rehearse_nomad::inventory::Inventory;
 use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_scenario::report::{Report, Verdict};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
 
 crate::tests! {
     a_cluster_folder_opens: [],
     a_secured_cluster_of_from_opens_with_its_inventory: [],
     a_heal_journal_opens: [],
     the_report_of_each_release_opens: [],
+    twins_accepted_findings_capacity_and_certificates_are_read_whole: [],
     a_job_test_opens_with_all_its_runs: [],
     an_inventory_equals_itself_and_differs_from_a_changed_copy: [],
     an_inventory_with_plain_values_gives_a_twin_its_settings: [],
@@ -96,6 +101,8 @@ fn the_report_of_each_release_opens() {
         ("58854b1b/scheduler-soak/result.json", "soak"),
         ("80f090ea/result.json", "job-rollout"),
         ("5cc14e45/result.json", "job-rollout"),
+        ("0529b715/result.json", "job-rollout"),
+        ("0529b715/capacity/result.json", "capacity"),
     ] {
         let path = format!("{STORED}/{file}");
         let report: Report = serde_json::from_slice(&fs::read(&path).unwrap()).expect(file);
@@ -117,10 +124,31 @@ fn the_report_of_each_release_opens() {
     }
 }
 
+fn twins_accepted_findings_capacity_and_certificates_are_read_whole() {
+    fn assert_whole<T: DeserializeOwned + Serialize>(file: &str, parts: &[&str]) {
+        let bytes = fs::read(format!("{STORED}/0529b715/{file}")).unwrap();
+        let stored: Value = serde_json::from_slice(&bytes).unwrap();
+        let read = json!(serde_json::from_slice::<T>(&bytes).expect(file));
+        for part in parts {
+            assert!(!stored[part].is_null(), "{file}: {part}");
+            assert_eq!(read[part], stored[part], "{file}: {part}");
+        }
+    }
+
+    assert_whole::<Report>("result.json", &["twin", "findings"]);
+    assert_whole::<Report>("capacity/result.json", &["capacity"]);
+    assert_whole::<Inventory>("inventory.json", &["certificates", "inventory"]);
+}
+
 fn a_job_test_opens_with_all_its_runs() {
-    let stored = format!("{STORED}/5cc14e45/job-test");
+    for release in ["5cc14e45", "0529b715"] {
+        assert_has_all_runs(&format!("{STORED}/{release}/job-test"));
+    }
+}
+
+fn assert_has_all_runs(stored: &str) {
     let compared = Command::new(env!("CARGO_BIN_EXE_rehearse"))
-        .args(["compare", &stored, &stored, "--format", "json"])
+        .args(["compare", stored, stored, "--format", "json"])
         .output()
         .unwrap();
     let json = String::from_utf8(compared.stdout).unwrap();
@@ -150,7 +178,7 @@ fn an_inventory_with_plain_values_gives_a_twin_its_settings() {
 }
 
 fn an_inventory_equals_itself_and_differs_from_a_changed_copy() {
-    for release in ["58854b1b", "80f090ea", "5cc14e45"] {
+    for release in ["58854b1b", "80f090ea", "5cc14e45", "0529b715"] {
         compare_with_copies(&format!("{STORED}/{release}/inventory.json"));
     }
 }
