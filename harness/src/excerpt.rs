@@ -1,18 +1,16 @@
-//! The line of a user's file that a message is about, with a mark under the place.
+//! The line of a user's file that a message is about, with a mark under the place. Text that was rendered is never
+//! shown, and neither are the values in a file of values.
 
 use std::path::Path;
 
 use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
 use rehearse_nomad::escape;
-use rehearse_nomad::secrets::is_secret_name;
-use rehearse_plan::secret_names::names_a_secret;
+use rehearse_plan::job_check::JobSourceText;
 
 /// How many excerpts are shown for one list of messages. More would hide the messages.
 const MOST: usize = 10;
 /// How many characters are shown on each side of the place.
 const AROUND: usize = 70;
-/// A word of letters and digits that is at least this long may be a key or a token.
-const KEY_LENGTH: usize = 20;
 
 /// Makes the excerpts for one list of messages.
 #[derive(Default)]
@@ -21,20 +19,39 @@ pub struct Excerpts {
 }
 
 impl Excerpts {
-    /// Returns the excerpt for a line and a column, both from 1. Returns `None` if the line is empty or may contain
-    /// a secret, and after the first ten.
+    /// Returns the excerpt for a line and a column, both from 1. Returns `None` if the line is empty, and after the
+    /// first ten.
     pub fn of_text(&mut self, text: &str, line: usize, column: usize) -> Option<String> {
+        let mut lines = rehearse_hcl::without_mark(text).lines();
+        self.of_line(
+            || lines.nth(line.checked_sub(1)?).map(str::to_owned),
+            line,
+            column,
+        )
+    }
+
+    /// Like [`Self::of_text`], for a place in a job. If that was rendered, this is the line that the user has written.
+    pub fn of_job(&mut self, job: &JobSourceText, line: usize, column: usize) -> Option<String> {
+        let source = || job.written_line(line);
+        self.of_line(
+            source,
+            job.site(line).line,
+            job.written_column(line, column),
+        )
+    }
+
+    fn of_line(
+        &mut self,
+        source: impl FnOnce() -> Option<String>,
+        line: usize,
+        column: usize,
+    ) -> Option<String> {
         self.tried += 1;
         if self.tried > MOST {
             return None;
         }
-        let lines: Vec<&str> = rehearse_hcl::without_mark(text)
-            .lines()
-            .take(line)
-            .collect();
-        let (source, above) = lines.split_last().filter(|_| lines.len() == line)?;
-        let is_shown = !source.trim().is_empty() && !may_be_secret(source, above);
-        is_shown.then(|| render(source, line, column))
+        let source = source().filter(|source| !source.trim().is_empty())?;
+        Some(render(&source, line, column))
     }
 
     /// Like [`Self::of_text`], but reads the file.
@@ -47,51 +64,20 @@ impl Excerpts {
     }
 }
 
-/// Returns whether a line, or a block that it is in, has the name of a secret, or whether it has what looks like a key.
-pub(crate) fn may_be_secret(source: &str, above: &[&str]) -> bool {
-    let has_login = source
-        .split_once("://")
-        .is_some_and(|(_, rest)| rest.contains('@'));
-    let before_value = source.split(['=', ':']).next().unwrap_or_default();
-    let name = before_value
-        .split_whitespace()
-        .next_back()
-        .unwrap_or_default();
-    // In a file, `key` alone names an item, e.g. a tag.
-    has_login
-        || is_secret_name(name) && name != "key"
-        || mentions_secret(source)
-        || contains_key(source)
-        || is_in_secret_block(source, above)
-}
-
-fn mentions_secret(line: &str) -> bool {
-    line.split(|letter: char| !letter.is_alphanumeric() && letter != '_')
-        .any(|word| word == "encrypt" || names_a_secret(word))
-}
-
-fn contains_key(line: &str) -> bool {
-    line.split(|letter: char| !letter.is_ascii_alphanumeric() && !"+-".contains(letter))
-        .any(|word| {
-            word.len() >= KEY_LENGTH && word.contains(|letter: char| letter.is_ascii_digit())
-        })
-}
-
-fn is_in_secret_block(source: &str, above: &[&str]) -> bool {
-    let mut depth = indent(source);
-    for line in above.iter().rev() {
-        if !line.trim().is_empty() && indent(line) < depth {
-            if mentions_secret(line) {
-                return true;
-            }
-            depth = indent(line);
-        }
+/// Returns a file of values with only the name at the beginning of each line.
+pub fn without_values(text: &str) -> String {
+    let start = regex::regex!(r"^\s*(?:[\w-]+\s*(?:\{|(?<value>=)))?");
+    let mut names = String::new();
+    for line in rehearse_hcl::without_mark(text).lines() {
+        let found = start.captures(line).expect("it matches an empty text");
+        names += &found[0];
+        names += if found.name("value").is_some() {
+            " ...\n"
+        } else {
+            "\n"
+        };
     }
-    false
-}
-
-fn indent(line: &str) -> usize {
-    line.len() - line.trim_start().len()
+    names
 }
 
 fn render(source: &str, line: usize, column: usize) -> String {
@@ -177,22 +163,9 @@ mod tests {
     }
 
     #[test]
-    fn a_line_that_may_contain_a_secret_is_not_shown() {
-        for (text, line) in [
-            ("DB_PASSWORD = \"hunter2", 1),
-            ("encrypt = \"abc", 1),
-            ("DB_PASS = \"abc", 1),
-            ("URL = \"redis://u:abc@db", 1),
-            ("a = \"5a0c2d1e-7f3b-4c8e-9d21-0b6a4e8f1c37", 1),
-            (
-                "variable \"db_password\" {\n\n  default = [\n    \"hunter2",
-                4,
-            ),
-        ] {
-            assert_eq!(excerpt(text, line, 1), None, "{text}");
-        }
-        let next_block = "variable \"token\" {\n}\nvariable \"size\" {\n  default = x\n}";
-        assert!(excerpt(next_block, 4, 13).is_some());
+    fn a_file_of_values_shows_only_its_names() {
+        let text = "up { # a\n  set = [\"b\",\n    \"c=d\"]\n}\n";
+        assert_eq!(without_values(text), "up {\n  set = ...\n    \n\n");
     }
 
     #[test]

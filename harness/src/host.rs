@@ -1,7 +1,7 @@
 //! The program in which clusters are started: the command, or a test.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use futures::future::BoxFuture;
 use rehearse_cluster::docker::AgentRuntime;
@@ -9,11 +9,24 @@ use rehearse_cluster::local::{ClusterRequest, StateRoot};
 use rehearse_cluster::process;
 use rehearse_cluster::progress::ProgressReporter;
 use rehearse_nomad::environment::Environment;
+use rehearse_nomad::escape;
 use rehearse_nomad::target::Target;
 use rehearse_nomad::timeline::TimelineListener;
 use rehearse_scenario::runner::{HostProblems, TestInputs};
 
 use crate::failure::Failure;
+
+static PROGRAM: OnceLock<String> = OnceLock::new();
+
+/// Notes how the user has called the command, which may not be on their `PATH`.
+pub fn set_program(name: &str) {
+    PROGRAM.get_or_init(|| escape::shell(name));
+}
+
+/// Returns the first word of a command that the user can paste.
+pub fn program() -> &'static str {
+    PROGRAM.get().map_or("rehearse", String::as_str)
+}
 
 /// Shows the user what happens.
 pub trait Printer: Send + Sync {

@@ -1,9 +1,11 @@
 //! Finds the secrets in what the user has given to a run.
 //!
-//! `rehearse_nomad::secrets` has the rule for names, and the runner's `hide.rs` removes the secrets from reports.
+//! The runner's `hide.rs` removes them from reports.
 
 use rehearse_cluster::local::ClusterRequest;
-use rehearse_nomad::secrets::{RunSecrets, is_secret_name};
+use rehearse_jobspec::jobspec::Values;
+use rehearse_nomad::secrets::RunSecrets;
+use rehearse_nomad::setting::is_secret_name;
 use rehearse_scenario::job::adapt::json::list;
 use serde_json::{Value, json};
 
@@ -18,9 +20,26 @@ pub(crate) fn add_texts(secrets: &mut RunSecrets, value: &Value) {
     }
 }
 
+/// Adds the values of a job's variables.
+pub(crate) fn add_values(secrets: &mut RunSecrets, values: &Values) {
+    add_texts(secrets, &json!((&values.arguments, &values.environment)));
+    for file in &values.files {
+        add_texts(secrets, &file.to_json());
+    }
+}
+
 /// Keeps the names in a job visible, even if they come from its variables.
 pub(crate) fn add_names(secrets: &mut RunSecrets, part: &Value) {
-    let fields = ["ID", "Name", "Namespace", "Region", "NodePool", "Driver"].map(|key| &part[key]);
+    let fields = [
+        "ID",
+        "Name",
+        "Namespace",
+        "Region",
+        "NodePool",
+        "Type",
+        "Driver",
+    ]
+    .map(|key| &part[key]);
     let others = list(part, "Datacenters")
         .iter()
         .chain([&part["Config"]["image"]]);
@@ -37,17 +56,17 @@ pub(crate) fn add_names(secrets: &mut RunSecrets, part: &Value) {
 /// Returns the secrets in the description of a cluster.
 pub(crate) fn of_cluster(request: &ClusterRequest) -> RunSecrets {
     let mut secrets = RunSecrets::default();
-    secrets.add_named(&request.spec.set);
+    secrets.add_settings(&request.spec.set);
     for settings in request.agent_settings.values() {
-        secrets.add_named(settings);
+        secrets.add_settings(settings);
     }
     add_texts(&mut secrets, &json!(request.companions.keys));
     add_texts(&mut secrets, &json!(request.companions.secrets));
     secrets
 }
 
-/// Adds the secrets of a file in HCL or JSON. It is not parsed, because errors quote the files that are invalid.
-pub fn add_from_file(secrets: &mut RunSecrets, text: &str) {
+/// Adds the secret settings in an agent's file, in HCL or JSON. It is not parsed, because errors quote the files that are invalid.
+pub(crate) fn add_agent_file(secrets: &mut RunSecrets, text: &str) {
     for line in text.lines() {
         for (separator, _) in line.match_indices(['=', ':']) {
             let before = line[..separator].trim_end_matches([' ', '\t', '"']);
@@ -121,7 +140,7 @@ mod tests {
             r#"{"region":"harmless","consul":{"token":"OpenSesame42"}}"#,
         ] {
             let mut secrets = RunSecrets::default();
-            add_from_file(&mut secrets, file);
+            add_agent_file(&mut secrets, file);
             let mut message = "harmless: IDENT OpenSesame42".to_owned();
             secrets.hide(&mut message);
             assert_eq!(message, "harmless: IDENT (secret)", "{file}");

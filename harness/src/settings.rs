@@ -14,6 +14,7 @@ use hcl_edit::Span;
 use hcl_edit::expr::{Expression, ObjectKey};
 use hcl_edit::structure::{Attribute, Block, Body, Structure};
 use rehearse_hcl::text;
+use rehearse_nomad::secrets::with_hosts_only;
 use rehearse_nomad::spelling::suggest;
 use rehearse_scenario::scenario::ScenarioProblem;
 
@@ -382,10 +383,12 @@ impl Reader<'_> {
                     Some(ContextValue::Strings(known)) => format!("expected {}", known.join(", ")),
                     _ => "the value is invalid".to_owned(),
                 });
-                Err(format!(
-                    "`{name}`{of} cannot be `{}`: {why}",
-                    values.join(", ")
-                ))
+                // The lists have the values of variables, which may be secrets.
+                if repeatable {
+                    return Err(format!("`{name}`{of} has an invalid value: {why}"));
+                }
+                let value = with_hosts_only(&values.concat());
+                Err(format!("`{name}`{of} cannot be `{value}`: {why}"))
             }
             // Other errors, such as a missing argument, are not problems of the file.
             _ => Ok(()),

@@ -1,6 +1,6 @@
 //! Quotes the end of an agent's log in an error message.
 
-use rehearse_nomad::secrets::{RunSecrets, password_in};
+use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::spec::{AgentName, ClusterSpec};
 
 /// How many lines of an agent's log are shown in an error.
@@ -10,10 +10,7 @@ pub(crate) const LOG_LINES: usize = 12;
 pub(crate) fn secrets_in_settings(spec: &ClusterSpec) -> RunSecrets {
     let mut secrets = RunSecrets::default();
     for settings in spec.agent_settings.values().chain([&spec.set]) {
-        secrets.add_named(settings);
-        for password in settings.values().filter_map(|value| password_in(value)) {
-            secrets.add(password);
-        }
+        secrets.add_settings(settings);
     }
     secrets
 }

@@ -10,7 +10,6 @@ use rehearse_cluster::docker::{
     AgentRuntime, ContainerPlan, DockerError, DockerErrorKind as Trouble, labels,
 };
 use rehearse_cluster::engine::gateway::PackageGateway;
-use rehearse_plan::aws::add_secrets_of_user_data;
 use rehearse_plan::lists::joined;
 use rehearse_shell::file_name;
 
@@ -107,9 +106,7 @@ pub(super) async fn boot_once(
     docker.remove_container(&id).await?;
     let mut booted = outcome?;
     booted.add_missing_notes();
-    let mut secrets = subject.secrets.clone();
-    add_secrets_of_user_data(&mut secrets, &subject.user_data);
-    booted.hide(&secrets);
+    booted.hide(&subject.secrets);
     Ok(BootedWithDisk {
         booted,
         disk: disk?,

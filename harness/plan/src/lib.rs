@@ -12,4 +12,3 @@ pub mod job_check;
 #[cfg(feature = "terraform")]
 pub mod lint;
 pub mod lists;
-pub mod secret_names;

@@ -2,7 +2,6 @@
 //!
 //! The type stays, because the compiler would not name the feature for one that is missing from `prelude::*`.
 
-use rehearse_nomad::secrets::RunSecrets;
 use rehearse_scenario::runner::UserAgentConfig;
 
 use super::test_host::TestHost;
@@ -33,10 +32,6 @@ impl Terraform {
         _: &mut NewClusters,
         _: &TestHost,
     ) -> Result<Vec<UserAgentConfig>, Failure> {
-        match *self {}
-    }
-
-    pub(super) fn add_secrets(&self, _: &mut RunSecrets) {
         match *self {}
     }
 }

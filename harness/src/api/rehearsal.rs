@@ -361,10 +361,6 @@ impl Rehearsal {
         });
         let secrets = secrets::of_cluster(&test.setup.request);
         let mut secrets = crate::job_test::add_job_secrets(secrets, inputs.watched.as_ref());
-        secrets.add_named(&self.selection.values);
-        if let Some(terraform) = &self.terraform {
-            terraform.add_secrets(&mut secrets);
-        }
         for header in &self.headers {
             secrets::add_header(&mut secrets, header);
         }

@@ -13,7 +13,6 @@ use tokio::net::TcpListener;
 use super::background::{in_background, listen, reopen};
 use super::deployment::JobVersion;
 use super::test_host::print;
-use crate::excerpt::may_be_secret;
 use crate::host::test_inputs;
 use crate::{Deployment, Failure};
 
@@ -105,7 +104,6 @@ impl Deployment {
                 ..ScenarioJobs::default()
             }),
             secrets: self.cluster.changes().secrets.clone(),
-            may_be_secret,
             ..RunRequest::default()
         }
     }

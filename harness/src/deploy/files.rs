@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use futures::TryFutureExt as _;
 use futures::stream::{self, StreamExt as _};
 use rehearse_cluster::local::ClusterRequest;
 use rehearse_jobspec::jobspec::releases::NEWEST;
@@ -33,8 +34,8 @@ impl UserJobFiles {
     /// Returns the values that the jobs get.
     pub(crate) fn secrets(&self) -> RunSecrets {
         let mut secrets = self.given.secrets();
-        for job in self.jobs.iter().filter_map(|job| job.file.to_json()) {
-            crate::secrets::add_names(&mut secrets, &job);
+        for job in &self.jobs {
+            secrets.add_all(&job.secrets());
         }
         secrets
     }
@@ -109,7 +110,7 @@ impl UserJobFiles {
             .iter()
             .chain(others)
             .find_map(UserJob::why_newer_nomad)?;
-        self.given.secrets().hide(&mut why);
+        self.secrets().hide(&mut why);
         Some(why)
     }
 
@@ -197,7 +198,10 @@ impl UserJobFiles {
         }
         let fitting: Vec<_> = files
             .iter()
-            .map(|file| launch::fitted(site, file, offer.clone()))
+            .map(|file| {
+                let fitted = launch::fitted(site, file, offer.clone());
+                fitted.map_err(|failure| failure.hiding(&file.secrets()))
+            })
             .collect();
         let mut results: Vec<_> = stream::iter(fitting).buffered(PARALLEL).collect().await;
         if results.iter().flatten().any(FittedUserJob::has_containers)

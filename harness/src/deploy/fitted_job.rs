@@ -13,7 +13,6 @@ use rehearse_scenario::runner::{self, RunRequest};
 
 use super::UserJob;
 use super::launch::{JobCluster, JobInputs};
-use crate::excerpt::may_be_secret;
 use crate::failure::Failure;
 
 /// One of the user's jobs after it was fitted to a cluster, with the warnings about it.
@@ -240,7 +239,6 @@ impl FittedUserJob {
         let request = RunRequest {
             scenario_jobs: Some(scenario_jobs),
             secrets,
-            may_be_secret,
             ..RunRequest::default()
         };
         let namespace = self.fitted.namespace();

@@ -28,7 +28,7 @@ use super::allocations::companions_beside;
 use super::pull::{Pulls, pull_images};
 use super::{FittedUserJob, UserJob, UserJobFiles};
 use crate::failure::Failure;
-use crate::secrets::add_texts;
+use crate::secrets::{add_texts, add_values};
 
 /// A cluster that runs jobs.
 pub struct JobCluster<'c> {
@@ -138,16 +138,8 @@ impl JobInputs {
     /// Returns the values that messages must not contain.
     pub(crate) fn secrets(&self) -> RunSecrets {
         let mut secrets = self.other_secrets.clone();
-        let values = &self.values;
-        let given = (
-            &values.arguments,
-            &values.environment,
-            &self.production.variables,
-        );
-        add_texts(&mut secrets, &serde_json::json!(given));
-        for file in &values.files {
-            add_texts(&mut secrets, &file.to_json());
-        }
+        add_values(&mut secrets, &self.values);
+        add_texts(&mut secrets, &serde_json::json!(self.production.variables));
         secrets
     }
 
@@ -214,7 +206,7 @@ pub(super) async fn fitted(
     let remarks = user_job.check(&site.target.record().version)?;
     let (name, written) = (&source.name, &source.text);
     let parsed = file.parsed();
-    let mut draft = parsed.map_err(|errors| super::wrong(name, Some(written), &errors))?;
+    let mut draft = parsed.map_err(|errors| super::wrong(name, Some(source), &errors))?;
     if !is_simulated {
         validate(site, name, &draft).await?;
     }

@@ -26,6 +26,7 @@ use std::time::Duration;
 
 use rehearse_jobspec::jobspec::{JobspecError, Problem};
 use rehearse_nomad::target::{AgentInfo, Target};
+use rehearse_plan::job_check::JobSourceText;
 
 pub use self::files::UserJobFiles;
 pub use self::fitted_job::{FittedUserJob, flaws};
@@ -49,9 +50,9 @@ pub(crate) fn nodes(target: &dyn Target) -> Vec<&AgentInfo> {
     Vec::from_iter(agents.filter(|agent| target.runs_tasks(&agent.name)))
 }
 
-/// Returns an error with all problems of a file, each with its position. Give no `text` for a file with values: they
-/// may be secrets.
-pub(crate) fn wrong(file: &str, text: Option<&str>, errors: &[JobspecError]) -> Failure {
+/// Returns an error with all problems of a file, each with its position. Only the lines of a `job` are shown: a
+/// file with values has secrets.
+pub(crate) fn wrong(file: &str, job: Option<&JobSourceText>, errors: &[JobspecError]) -> Failure {
     const UNDECLARED: &str = "the job does not declare this variable";
     let mut excerpts = Excerpts::default();
     Failure::in_files(errors.iter().map(|error| match &error.kind {
@@ -67,7 +68,7 @@ pub(crate) fn wrong(file: &str, text: Option<&str>, errors: &[JobspecError]) -> 
         ),
         _ => (
             format!("{file}:{}:{}: {}", error.line, error.column, error.message),
-            text.and_then(|text| excerpts.of_text(text, error.line, error.column)),
+            job.and_then(|job| excerpts.of_job(job, error.line, error.column)),
         ),
     }))
 }

@@ -11,7 +11,6 @@ use semver::Version;
 use serde_json::{Value, json};
 
 use super::UserJob;
-use super::launch::JobInputs;
 use crate::failure::Failure;
 use crate::host::CallingProgram;
 
@@ -107,11 +106,7 @@ impl UserJob {
             validate(nomad, &mut reading).await?;
         }
         if let Some(rejection) = &mut reading.rejection {
-            let given = JobInputs {
-                values: self.file.given.clone(),
-                ..JobInputs::default()
-            };
-            given.secrets().hide(rejection);
+            self.secrets().hide(rejection);
         }
         self.file.set_by_nomad(reading);
         Ok(())

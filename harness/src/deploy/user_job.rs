@@ -1,5 +1,6 @@
 //! One of the user's jobs, with the place that it comes from.
 
+use std::cell::LazyCell;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -7,6 +8,7 @@ use std::sync::Arc;
 use rehearse_cluster::engine::{DEFAULT_VERSION, release};
 use rehearse_jobspec::jobspec::{Problem, Values, ValuesFile};
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
+use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::{advisories, escape};
 use rehearse_plan::job_check::{
     self, CheckOptions, JobFinding, JobFindingSeverity, JobFindingSubject, JobSourceText,
@@ -20,7 +22,7 @@ use super::launch::JobInputs;
 use crate::excerpt::Excerpts;
 use crate::failure::Failure;
 use crate::newer_nomad;
-use crate::secrets::hide_value_of;
+use crate::secrets::{add_names, add_values, hide_value_of};
 
 /// A job that was read and parsed.
 #[derive(Clone)]
@@ -87,6 +89,15 @@ impl UserJob {
             former_id: None,
             copied_tree: None,
         }
+    }
+
+    /// Returns the values that it has got from the user, or by being rendered.
+    pub fn secrets(&self) -> RunSecrets {
+        let mut secrets = self.source.secrets.clone();
+        add_values(&mut secrets, &self.file.given);
+        add_names(&mut secrets, &self.file.to_json().unwrap_or_default());
+        secrets.add_public(self.name());
+        secrets
     }
 
     /// Replaces the path of its tree's copy in a text, e.g. in a result of `abspath`.
@@ -235,7 +246,7 @@ impl UserJob {
         let has_own_error = findings.iter().any(is_fatal);
         // A cluster's servers judge these themselves.
         drop(self.defer_to_nomad(&mut findings));
-        let failure = match self.judge(findings, text) {
+        let failure = match self.judge(findings) {
             Ok(warnings) => return Ok(warnings),
             Err(failure) => failure,
         };
@@ -276,7 +287,7 @@ impl UserJob {
     pub(crate) fn rejection_by_nomad(&self) -> Failure {
         let mut findings = Vec::new();
         drop(self.defer_to_nomad(&mut findings));
-        let judged = self.judge(findings, &self.source.text);
+        let judged = self.judge(findings);
         judged.expect_err("Nomad has rejected the file")
     }
 
@@ -292,20 +303,20 @@ impl UserJob {
         findings
     }
 
-    /// Fails with the errors among the findings about a text, or returns their warnings.
-    fn judge(&self, findings: Vec<JobFinding>, text: &str) -> Result<Vec<RunFinding>, Failure> {
+    /// Fails with the errors among the findings, or returns their warnings.
+    fn judge(&self, findings: Vec<JobFinding>) -> Result<Vec<RunFinding>, Failure> {
+        let secrets = LazyCell::new(|| self.secrets());
         let mut remarks = Vec::new();
         let mut errors = Vec::new();
         let mut excerpts = Excerpts::default();
         for mut finding in findings {
             let in_text = finding.place;
             self.source.relocate(&mut finding);
-            let (file, message) = (&finding.file, &finding.message);
+            let (file, message) = (&finding.file, &secrets.hidden(&finding.message));
             match finding.place {
                 Some(place) if is_fatal(&finding) => {
-                    let excerpt = excerpts
-                        .of_text(text, place.line, place.column)
-                        .filter(|_| in_text == finding.place);
+                    let excerpt =
+                        in_text.and_then(|at| excerpts.of_job(&self.source, at.line, at.column));
                     let line = format!("{file}:{}:{}: {message}", place.line, place.column);
                     errors.push((escape::line(&line), excerpt));
                 }
@@ -330,6 +341,7 @@ impl UserJob {
         let mut lines = JobSettingLocations::read(self.name(), &self.file, &|line| {
             self.source.site(line).to_string()
         });
+        lines.outline.written = self.source.written_by_place();
         lines.submission = self.submission();
         lines
     }

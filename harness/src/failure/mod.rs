@@ -20,6 +20,7 @@ use rehearse_cluster::local::{
 use rehearse_nomad::client::ApiError;
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::journal::JournalError;
+use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::{causes, escape};
 use rehearse_scenario::scenario::ScenarioProblem;
 
@@ -154,6 +155,30 @@ impl Failure {
             hint: None,
             wording: Some(text),
             ..self
+        }
+    }
+
+    /// Removes secrets from its text. Its source may contain them, so it is dropped then.
+    pub fn hiding(self, secrets: &RunSecrets) -> Self {
+        if !secrets.are_in(&self.to_string()) {
+            return self;
+        }
+
+        let hidden = |text: &String| secrets.hidden(text);
+        let error: Box<dyn Error + Send + Sync> = match self.error.downcast_ref() {
+            Some(InFiles(problems)) => {
+                let problems = problems.iter();
+                let problems =
+                    problems.map(|(text, excerpt)| (hidden(text), excerpt.as_ref().map(hidden)));
+                Box::new(InFiles(problems.collect()))
+            }
+            None => hidden(&causes::in_lines(self.error.as_ref(), None)).into(),
+        };
+        Self {
+            code: self.code,
+            error,
+            hint: self.hint.as_ref().map(hidden),
+            wording: self.wording.as_ref().map(hidden),
         }
     }
 

@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 use std::str::FromStr;
 
-use rehearse_nomad::secrets::{MASK, is_secret_name, password_in};
+use rehearse_nomad::secrets::with_hosts_only;
 
 use super::share::Rest;
 use crate::runs::ScenarioRun;
@@ -59,34 +59,15 @@ impl FromStr for Program {
 }
 
 impl Program {
-    /// Returns it without the password and the secret parameters of its URL.
+    /// Returns it with only the host of its URL.
     pub fn redacted(&self) -> Self {
-        let Self::Artifact { source, checksum } = self else {
-            return self.clone();
-        };
-
-        let mut source = source.clone();
-        if let Some(password) = password_in(&source) {
-            source = source.replacen(&format!(":{password}@"), &format!(":{MASK}@"), 1);
+        match self {
+            Self::Path(_) => self.clone(),
+            Self::Artifact { source, checksum } => Self::Artifact {
+                source: with_hosts_only(source),
+                checksum: checksum.clone(),
+            },
         }
-        if let Some((address, query)) = source.split_once('?') {
-            let parameters = Vec::from_iter(query.split('&').map(redact_parameter));
-            source = format!("{address}?{}", parameters.join("&"));
-        }
-        Self::Artifact {
-            source,
-            checksum: checksum.clone(),
-        }
-    }
-}
-
-fn redact_parameter(parameter: &str) -> String {
-    match parameter.split_once('=') {
-        // Whoever has the signature of a signed URL may use it.
-        Some((name, _)) if is_secret_name(name) || name.to_lowercase().contains("sig") => {
-            format!("{name}={MASK}")
-        }
-        _ => parameter.to_owned(),
     }
 }
 

@@ -7,13 +7,10 @@ pub mod values;
 use std::path::PathBuf;
 
 use rehearse_cluster::engine::gateway::AllowedHost;
-use rehearse_hcl::encoding::read_text;
-use rehearse_nomad::secrets::RunSecrets;
 use rehearse_terraform::VariableOption;
 
 pub(crate) use self::source::{BootedCluster, ExecutedConfiguration};
 use self::values::TerraformValues;
-use crate::secrets::add_from_file;
 
 /// A Terraform configuration for Nomad on AWS, as for `rehearse up --from`. It needs Docker, but neither Terraform nor
 /// an AWS account.
@@ -96,19 +93,5 @@ impl Terraform {
     pub fn real_packages(mut self) -> Self {
         self.settings.real_packages = true;
         self
-    }
-
-    pub(crate) fn add_secrets(&self, secrets: &mut RunSecrets) {
-        let names = values::secret_variables(&self.dir);
-        for option in &self.settings.values.options {
-            match option {
-                VariableOption::Var(name, value) if names.contains(name) => secrets.add(value),
-                VariableOption::Var(..) => {}
-                // The boot reports a file that cannot be read.
-                VariableOption::File(path) => {
-                    add_from_file(secrets, &read_text(path).unwrap_or_default())
-                }
-            }
-        }
     }
 }

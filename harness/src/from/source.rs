@@ -17,6 +17,7 @@ use rehearse_first_boot::verdict::BootFinding as _;
 use rehearse_nomad::agent_config::originals;
 use rehearse_nomad::companion::Product;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
+use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::spec::{Adoption, Arch};
 use rehearse_scenario::runner::UserAgentConfig;
 
@@ -50,7 +51,9 @@ impl Terraform {
                 || request.engine.kind != EngineKind::Simulator
                     && !request.companions.unwanted.contains(&Product::Consul),
         };
-        let mut draft = ClusterDraft::new(configuration, aws, notes, options)?;
+        let secrets = aws.secrets_for_output(&configuration);
+        let mut draft = ClusterDraft::new(configuration, aws, notes, options)
+            .map_err(|error| Failure::from(error).hiding(&secrets))?;
         settings.values.add_downloads(draft.machines())?;
         let bench = UserDataHost {
             docker: host.connect(request).await?,
@@ -130,6 +133,7 @@ pub struct ExecutedConfiguration {
     coverage: ConfigurationCoverage,
     machines: ConfigurationBoot,
     pub agent_files: Vec<UserAgentConfig>,
+    pub(crate) secrets: RunSecrets,
 }
 
 /// A cluster of a configuration, and what its boot has tested.
@@ -168,12 +172,14 @@ impl ExecutedConfiguration {
         let (draft, results, booted) = terraform.run_user_data(request, host).await?;
         let agent_files = agent_files(&booted);
         request.why_newer = crate::newer_nomad::for_agents(&agent_files);
+        let secrets = draft.secrets();
         let finished = draft.finish(booted, &mut request.spec);
         if finished.is_err() {
             let stored = host.test.store(&results.recording);
             stored.map_err(Failure::environment)?;
         }
-        let (coverage, machines) = finished?;
+        let (coverage, machines) =
+            finished.map_err(|error| Failure::from(error).hiding(&secrets))?;
         request.origin = vec![origin(request)];
         request.client_data.check_for(&request.spec)?;
         Ok(Self {
@@ -182,11 +188,24 @@ impl ExecutedConfiguration {
             coverage,
             machines,
             agent_files,
+            secrets,
         })
     }
 
     /// Starts the agents with their machines' files. A boot that fails or cannot be judged is an error.
     pub async fn boot<F: Future<Output = ()> + Send>(
+        &self,
+        request: &ClusterRequest,
+        host: &CallingProgram<'_>,
+        interrupted: impl Fn() -> F,
+    ) -> Result<BootedCluster, Failure> {
+        let booted = self.judged_boot(request, host, interrupted).await;
+        let mut booted = booted.map_err(|failure| failure.hiding(&self.secrets))?;
+        booted.coverage.hide(&self.secrets);
+        Ok(booted)
+    }
+
+    async fn judged_boot<F: Future<Output = ()> + Send>(
         &self,
         request: &ClusterRequest,
         host: &CallingProgram<'_>,

@@ -10,7 +10,6 @@ use rehearse_hcl::value::Value;
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
-use rehearse_nomad::secrets::is_secret_name;
 use rehearse_plan::aws::{AwsCluster, affects_output};
 use rehearse_plan::lists::quoted;
 use rehearse_terraform::definition::{DefinitionError, ModuleDefinition};
@@ -51,15 +50,6 @@ pub fn declared_variables(dir: &Path) -> Result<Vec<String>, Failure> {
     let definition = ModuleDefinition::read(dir)
         .map_err(|error| unreadable(&ReadError::Definition(error), VAR))?;
     Ok(definition.variables.into_keys().collect())
-}
-
-/// Returns the variables of a configuration whose values must not be in a report.
-pub fn secret_variables(dir: &Path) -> Vec<String> {
-    let mut variables = ModuleDefinition::read(dir)
-        .map(|definition| definition.variables)
-        .unwrap_or_default();
-    variables.retain(|name, block| block.argument("sensitive").is_some() || is_secret_name(name));
-    variables.into_keys().collect()
 }
 
 impl TerraformValues {

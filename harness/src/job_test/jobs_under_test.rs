@@ -90,7 +90,6 @@ impl PreparedRun {
     ) -> Self {
         let mut scenario = scenario.clone();
         let mut request = RunRequest {
-            may_be_secret: crate::excerpt::may_be_secret,
             findings,
             ..each_run.clone()
         };

@@ -90,11 +90,15 @@ impl OldTree {
             for path in paths {
                 sources.extend(readable_jobs(&path, values, &given.terraform_environment));
             }
+            if let Some(made) = rendering {
+                let read = sources.into_iter();
+                sources = read.map(|job| made.with_its_template(job)).collect();
+            }
         }
 
         let mut jobs: Vec<OldJob> = Vec::new();
         for source in sources {
-            let old = self.read(source, values, &today);
+            let old = self.read(source, values, rendering, &today);
             if !jobs.iter().any(|other| other.job.is_same(&old.job)) {
                 jobs.push(old);
             }
@@ -117,20 +121,29 @@ impl OldTree {
                 jobs.extend(
                     sources
                         .into_iter()
-                        .map(|source| self.read(source, values, &[])),
+                        .map(|source| self.read(source, values, None, &[])),
                 );
             }
         }
         jobs
     }
 
-    fn read(&self, source: JobSourceText, values: &Values, today: &[PathBuf]) -> OldJob {
+    fn read(
+        &self,
+        source: JobSourceText,
+        values: &Values,
+        rendering: Option<&Rendering>,
+        today: &[PathBuf],
+    ) -> OldJob {
         let (file, root) = (PathBuf::from(&source.name), self.copy.root());
         let values = Values {
             folders: self.copy.folders_for(&file),
             ..values.clone()
         };
         let mut job = UserJob::of(source, &values, VariableRecipients::SeveralJobs);
+        if let Some(made) = rendering {
+            made.add_secrets(&mut job, &self.copy);
+        }
         let lacks_file = job.file.read_files().any(|path| {
             path.exists() && self.has_changed(path) && !resolved(path).starts_with(&root)
         });

@@ -130,8 +130,12 @@ impl JobsUnderTest {
                 since.added_entries = added.filter_map(|entry| entry.parse().ok()).collect();
             }
         }
+        let secrets = &mut self.files.given.other_secrets;
         for value in options.old_values.values() {
-            self.files.given.other_secrets.add(value);
+            secrets.add(value);
+        }
+        for old in &since.old {
+            secrets.add_all(&old.secrets());
         }
         self.since = Some(since);
         Ok(warnings)

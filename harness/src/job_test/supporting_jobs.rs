@@ -64,8 +64,7 @@ impl SupportingJobBlock {
         } else if job.file.has_syntax_error
             && let Err(errors) = job.file.parsed()
         {
-            let text = Some(job.source.text.as_str());
-            return Err(crate::deploy::wrong(job.name(), text, &errors));
+            return Err(crate::deploy::wrong(job.name(), Some(&job.source), &errors));
         }
 
         let file = self.file.display();

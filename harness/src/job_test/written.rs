@@ -147,8 +147,9 @@ fn completed(job: &UserJob) -> Result<String, Failure> {
     if adapt::written_api_job(text).is_some() {
         return Ok(text.clone());
     }
-    jobspec::complete(text, &job.file.given)
-        .map_err(|errors| crate::deploy::wrong(name, Some(text), &errors))
+    jobspec::complete(text, &job.file.given).map_err(|errors| {
+        crate::deploy::wrong(name, Some(&job.source), &errors).hiding(&job.secrets())
+    })
 }
 
 /// Returns the namespace that a job's text names, or null. After a normal parse, every job has one.

@@ -38,6 +38,7 @@ impl NewClusters {
         self.from = Some(BootedConfiguration {
             spec: request.spec,
             origin: request.origin,
+            secrets: source.secrets.clone(),
             boot: Box::new(Machines {
                 source,
                 coverage: OnceLock::new(),

@@ -4,6 +4,7 @@ use futures::future::BoxFuture;
 use rehearse_cluster::local::{ClusterRequest, LocalCluster};
 use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::interrupt::Interrupt;
+use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::spec::ClusterSpec;
 use rehearse_scenario::scenario::Scenario;
 use rehearse_scenario::step::Step;
@@ -15,6 +16,7 @@ use crate::host::CallingProgram;
 pub struct BootedConfiguration {
     pub(super) spec: ClusterSpec,
     pub(super) origin: Vec<RunFinding>,
+    pub(super) secrets: RunSecrets,
     pub(super) boot: Box<dyn Boot>,
 }
 

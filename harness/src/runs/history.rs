@@ -53,7 +53,10 @@ impl History {
         };
         let names = Vec::from_iter(names.into_iter().map(escape::shell)).join(" ");
         let aim = run.aim_option(&options);
-        format!("rehearse run {names} {seeds}{options}{aim}")
+        format!(
+            "{} run {names} {seeds}{options}{aim}",
+            crate::host::program()
+        )
     }
 }
 

@@ -44,6 +44,7 @@ pub use self::reporter::{Reporter, RunsSummary};
 pub use self::selection::{ScenarioSelection, SelectedScenarios};
 pub use self::workers::{ClusterSource, RepeatOptions, RunOptions, run_all};
 use crate::failure::Failure;
+use crate::host::program;
 use crate::job_test::RunPurpose;
 
 /// The folder of the user's own scenarios.
@@ -163,7 +164,7 @@ impl ScenarioRun {
         let folder = ReportFolder::create(&reporter.folder, &self.scenario.name)
             .map_err(|error| Failure::environment(error).hint("rehearse run --report DIR"))?;
         let command = if reporter.mode() == JobTestMode::JobTest {
-            format!("rehearse job test{options} --seed {}", self.seed)
+            format!("{} job test{options} --seed {}", program(), self.seed)
         } else {
             repeat_command(self.name_in_command(), self.seed, options)
         };
@@ -191,7 +192,7 @@ impl ScenarioRun {
 /// Returns the command that repeats a run of a scenario. Each word of `options` is quoted, and follows a blank.
 pub fn repeat_command(scenario: &str, seed: u64, options: &str) -> String {
     let scenario = escape::shell(scenario);
-    format!("rehearse run {scenario} --seed {seed}{options}")
+    format!("{} run {scenario} --seed {seed}{options}", program())
 }
 
 /// Locks the folder, checks that reports can be written to it, and removes the summary files of an earlier command.

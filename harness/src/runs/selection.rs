@@ -175,6 +175,7 @@ impl ScenarioSelection {
                 of: "number".to_owned(),
                 description: "Requests per second to your jobs.".to_owned(),
                 value: Some(rate.into()),
+                is_secret: false,
             });
         }
         Ok(())

@@ -476,8 +476,13 @@ async fn with_jobs(
             rehearse_cluster::engine::unsupported_upgrade(&cluster.record().version, &next);
     }
     request.secrets.add_all(options.reporter.secrets());
+    if let ClusterSource::New { new, .. } = options.clusters
+        && let Some(from) = &new.from
+    {
+        request.secrets.add_all(&from.secrets);
+    }
     for (_, text) in request.agent_files.iter().flat_map(|agent| &agent.files) {
-        crate::secrets::add_from_file(&mut request.secrets, text);
+        crate::secrets::add_agent_file(&mut request.secrets, text);
     }
     let only_checks =
         options.watched.is_some_and(JobsUnderTest::has_check) && scenario.first_command().is_none();

@@ -30,7 +30,9 @@ pub(super) fn add_computed_result(
     let computed = match kind {
         "template_file" => Some(("rendered", template_file(attributes, dir, site, provenance))),
         "cloudinit_config" | "template_cloudinit_config" => {
-            Some(("rendered", cloudinit_config(attributes, site, provenance)))
+            let rendered = cloudinit_config(attributes, site, provenance);
+            add_written_form(&rendered, attributes, site, provenance);
+            Some(("rendered", rendered))
         }
         "local_file" => attributes
             .get("filename")
@@ -50,6 +52,27 @@ pub(super) fn add_computed_result(
     };
     if let Some((name, value)) = computed {
         attributes.entry(name.to_owned()).or_insert(value);
+    }
+}
+
+/// Records how the result of `cloudinit_config` reads without the values of variables.
+fn add_written_form(
+    rendered: &Value,
+    attributes: &BTreeMap<String, Value>,
+    site: &Site,
+    provenance: &Provenance,
+) {
+    let mut written = attributes.clone();
+    if let Some(parts) = written.get_mut("part") {
+        *parts = provenance.written.of_value(parts);
+    }
+    let form = cloudinit_config(&written, site, &Provenance::default());
+    let [text, form] = [rendered, &form].map(|value| match value {
+        Value::Unknown(unknown) => unknown.partial.clone(),
+        value => value.to_text(),
+    });
+    if let (Some(text), Some(form)) = (text, form) {
+        provenance.written.add(&text, &form);
     }
 }
 

@@ -92,7 +92,7 @@ pub struct TerraformConfiguration {
 }
 
 impl TerraformConfiguration {
-    /// Returns where the lines of its texts come from. It is empty for the output of Terraform.
+    /// Returns where its texts come from. For the output of Terraform, it has only the values of the variables.
     pub fn provenance(&self) -> &std::sync::Arc<Provenance> {
         &self.provenance
     }

@@ -52,7 +52,6 @@ fn a_typing_mistake_gets_a_suggestion() {
         ("run —seed 1", "'--seed'"),
         ("run node-drain,job-rollout", "with blanks"),
         ("up --server 3", "'--servers'"),
-        ("run --on demo", "'--cluster'"),
         ("scenario new a --format json", "cannot be used"),
         ("rnu", "'run'"),
         ("lint jobs", "rehearse job check"),
@@ -113,9 +112,6 @@ fn a_setting_goes_to_the_commands_for_which_it_has_that_meaning() {
     expect("jobs = 2", "rehearse lint tf", 0, "");
     expect("", "REHEARSE_JOBS=2 rehearse lint tf", 0, "");
     expect("jobs = 2", "rehearse config show", 0, "  run, job test\n");
-    let old = "`lint { job = ... }`";
-    expect("jobs = [\"jobs\"]", "rehearse lint tf", 2, old);
-    expect("", "REHEARSE_JOBS=jobs rehearse lint tf", 2, old);
     let block = "lint { job = [\"jobs\"] }";
     expect(block, "rehearse lint tf", 40, "web.nomad.hcl");
     expect("", "REHEARSE_VERBOSE=1 rehearse lint tf", 0, "");

@@ -9,7 +9,11 @@ use super::job_sources::shell;
 
 crate::tests! {
     config_show_prints_no_secret: [],
+    a_mistake_in_the_settings_shows_no_value: [],
+    a_rendered_job_is_quoted_as_its_file_has_it: [],
+    a_job_of_terraform_is_quoted_as_its_file_has_it: [],
     no_form_of_plan_prints_a_secret: [],
+    plan_shows_a_variable_by_its_name_whatever_is_made_of_it: [],
     plan_hides_what_a_module_or_a_state_marks_as_sensitive: [],
     scenario_show_prints_no_secret_of_an_option: [],
     git_ignores_the_keys_of_pki_create_and_nothing_else: [],
@@ -21,21 +25,21 @@ crate::tests! {
 fn without_secrets(files: &[(&str, &str)], line: &str) -> String {
     let (code, text) = shell(files, line);
     assert_eq!(code, Some(0), "{line}: {text}");
-    let decoded = String::from_iter(decoded_base64(&text).map(|(_, inside)| inside));
-    assert!(
-        !text.contains("MadeUp") && !decoded.contains("MadeUp"),
-        "{line}: {text}"
-    );
+    let decoded = Vec::from_iter(decoded_base64(&text).flat_map(|(_, inside)| inside));
+    let all = (text.clone() + &String::from_utf8_lossy(&decoded)).to_lowercase();
+    assert!(!all.contains("madeup"), "{line}: {text}");
     text
 }
 
 fn config_show_prints_no_secret() {
     let settings = r#"
-set            = ["telemetry.circonus_api_token=MadeUp1", "server.heartbeat_grace=30s"]
+set            = ["telemetry.circonus_api_token=MadeUp1", "server.heartbeat_grace=30s", "client.meta.a=MadeUp9"]
+render         = "DB_PASSWORD=MadeUp10 ./render.sh"
+program        = "https://MadeUp11@files.test/MadeUp12/rehearse?checksum=sha256:0"
 job_var        = ["word=MadeUp2", "count=3"]
 request_header = ["Authorization: Bearer MadeUp3"]
 run {
-  request = ["http://web/login/MadeUp2"]
+  request = ["http://web/login/MadeUp2?any=MadeUp13"]
 }
 plan {
   var = ["anything=MadeUp4"]
@@ -51,10 +55,82 @@ plan {
             "telemetry.circonus_api_token=(secret), server.heartbeat_grace=30s",
             "word=(secret), count=3",
             "kv/app:password=(secret)",
-            "http://ci:(secret)@mirror.test",
+            "http://mirror.test/(secret)",
+            "http://web/(secret)",
         ] {
             assert!(text.contains(value), "{value}: {text}");
         }
+    }
+}
+
+fn a_mistake_in_the_settings_shows_no_value() {
+    for (settings, cause) in [
+        (r#"nomad_vars = ["a:b=MadeUp1"]"#, "1 | nomad_vars = ..."),
+        ("set = [\n  \"a=MadeUp1\" \"b\"\n]", "rehearse.hcl:2:"),
+        (r#"render = "A=MadeUp1 cat""#, "--allow-commands"),
+        (r#"var = ["MadeUp1"]"#, "`NAME=VALUE`"),
+    ] {
+        let line = "unset REHEARSE_CONFIG; rehearse job test a.nomad 2>&1; test $? = 2";
+        let text = without_secrets(&[("rehearse.hcl", settings), ("a.nomad", JOB)], line);
+        assert!(text.contains(cause), "{settings}: {text}");
+    }
+}
+
+/// There is no variable `port`.
+const JOB: &str = r#"job "api" {
+  group "main" {
+    task "main" {
+      driver       = "raw_exec"
+      kill_timeout = "5s"
+      config {
+        command = "/bin/true"
+        args    = ["-k", "$KEY", "-p", lower(var.port)]
+      }
+    }
+  }
+}
+"#;
+
+fn a_rendered_job_is_quoted_as_its_file_has_it() {
+    let with_duration = JOB.replace("var.port", "\"a\"").replace("5s", "$KEY");
+    let line = r#"8 |         args    = ["-k", "$KEY", "-p", lower(var.port)]"#;
+    #[rustfmt::skip]
+    let cases = [
+        (JOB, r#"sed "s/.KEY/$KEY/" a.nomad"#, 30, &["there is no `port`", line][..]),
+        (JOB, r#"sed -i "s/.KEY/$KEY/" a.nomad"#, 30, &[line]),
+        (&with_duration, r#"sed "s/.KEY/$KEY/" a.nomad"#, 30, &["a.nomad:5:", "(secret)"]),
+        (&with_duration, r#"sed "s/.KEY/$(echo $KEY | tr a-z A-Z)/" a.nomad"#, 30, &["a.nomad:5:"]),
+        (JOB, r#"OWN=MadeUp2 sh -xc "exit 3 $KEY""#, 2, &["+ exit 3 (secret)"]),
+    ];
+    for (job, command, code, parts) in cases {
+        let line = format!(
+            "DOCKER_HOST=unix://$PWD/absent.sock KEY=MadeUp-1 GITHUB_STEP_SUMMARY=step.md rehearse job test a.nomad --engine simulator --report out \
+             --render '{command}' 2>&1; code=$?; cat step.md out/*.* 2>/dev/null; test $code = {code}"
+        );
+        let text = without_secrets(&[("a.nomad", job)], &line);
+        for part in parts {
+            assert!(text.contains(part), "{command}: {part}: {text}");
+        }
+    }
+}
+
+fn a_job_of_terraform_is_quoted_as_its_file_has_it() {
+    let main = r#"variable "key" {}
+resource "nomad_job" "api" {
+  jobspec = templatefile("api.tpl", { key = var.key })
+}"#;
+    let job = JOB.replace("var.port", "\"a\"").replace("5s", "${key}");
+    let files = [
+        ("main.tf", main),
+        ("api.tpl", &job),
+        ("terraform.tfvars", "key = \"MadeUp1\""),
+    ];
+    for command in ["job check", "job test --engine simulator"] {
+        let text = without_secrets(
+            &files,
+            &format!("! DOCKER_HOST=unix://$PWD/absent.sock rehearse {command} ."),
+        );
+        assert!(text.contains(r#"kill_timeout = "${key}""#), "{text}");
     }
 }
 
@@ -62,7 +138,7 @@ const INFRA: &str = r#"
 variable "gossip" { sensitive = true }
 variable "db_pass" {}
 variable "database" { default = "postgres://app:MadeUp3@db" }
-variable "cluster_tag_key" { default = "shop-cluster" }
+variable "cluster_tag_key" { default = "MadeUp4" }
 locals {
   script = <<-END
     #!/bin/bash
@@ -74,7 +150,7 @@ locals {
         retry_join = ["provider=aws tag_key=${var.cluster_tag_key} tag_value=a secret_access_key=${var.db_pass}"]
       }
     }
-    consul { token = "MadeUp-written-out" }
+    consul { token = "written-out" }
     EOF
     echo ${base64encode("one ${var.gossip}")} | base64 -d > /etc/one
     echo ${base64gzip("two ${var.db_pass}")} | base64 -d | gunzip > /etc/two
@@ -99,19 +175,76 @@ fn no_form_of_plan_prints_a_secret() {
 
     for options in ["--verbose", "--format json"] {
         let text = plan(options);
-        let join = "tag_key=shop-cluster tag_value=a secret_access_key=(secret)";
+        let join = "tag_key=${var.cluster_tag_key} tag_value=a secret_access_key=(secret)";
         assert!(text.contains(join), "{text}");
+        assert!(
+            !text.contains("written-out") && !text.contains("migrate"),
+            "{text}"
+        );
     }
     for machine in ["plain", "zipped"] {
         let text = plan(&format!("--user-data {machine}"));
         for line in [
-            "encrypt = \"(secret)\"",
-            "echo (secret) | base64 -d > /etc/one",
-            "migrate postgres://app:(secret)@db",
+            "encrypt = \"${var.gossip}\"",
+            "consul { token = \"written-out\" }",
+            "echo ${base64encode(var.gossip)} | base64 -d > /etc/one",
+            "echo ${base64gzip(var.db_pass)} | base64 -d | gunzip > /etc/two",
+            "migrate ${var.database}",
         ] {
             assert!(text.contains(line), "{line}: {text}");
         }
     }
+}
+
+fn plan_shows_a_variable_by_its_name_whatever_is_made_of_it() {
+    let main = r##"
+variable "name" { default = "nomad" }
+variable "pin" {}
+variable "login" {}
+variable "users" {}
+variable "config" {}
+data "cloudinit_config" "all" {
+  part {
+    content = templatefile("boot.sh", { name = var.name, pin = var.pin, more = join("\n", [
+      upper(var.login),
+      split(":", var.login)[1],
+      urlencode(var.login),
+      jsonencode(var.users),
+      jsondecode(var.config).word,
+      replace(var.login, "Up", "Up-"),
+    ]) })
+  }
+}
+resource "aws_instance" "server" {
+  tags             = { Name = "server", Owner = var.users[0].word }
+  user_data_base64 = data.cloudinit_config.all.rendered
+}"##;
+    let values = r#"
+pin    = 4821
+login  = "robot:MadeUp 1"
+users  = [{ word = "MadeUp\"2" }]
+config = "{\"word\": \"MadeUp3\"}"
+"#;
+    let script = "#!/bin/sh\nsystemctl start nomad # ${name} ${pin}\n${more}\n";
+    let files = [
+        ("main.tf", main),
+        ("boot.sh", script),
+        ("terraform.tfvars", values),
+    ];
+    for command in ["plan", "plan --format json", "lint --verbose; true"] {
+        without_secrets(&files, &format!("rehearse {command}"));
+    }
+    let expected = r#"#!/bin/sh
+systemctl start nomad # ${var.name} ${var.pin}
+${upper(var.login)}
+${split(var.login)}
+${urlencode(var.login)}
+[{"word":"${var.users[0].word}"}]
+${jsondecode(var.config)}
+${var.login}
+"#;
+    let text = without_secrets(&files, "rehearse plan --user-data server");
+    assert!(text.contains(expected), "{text}");
 }
 
 fn plan_hides_what_a_module_or_a_state_marks_as_sensitive() {

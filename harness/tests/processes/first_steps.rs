@@ -79,7 +79,7 @@ async fn a_failure_is_said_once_with_its_line_and_then_the_advice() {
     }
     assert!(text.contains("`tolerant = true`"), "{text}");
     assert!(
-        text.contains("    rerun: rehearse run loses.scenario.hcl --seed 1"),
+        text.contains("rehearse run loses.scenario.hcl --seed 1"),
         "{text}"
     );
 }

@@ -1,5 +1,7 @@
 //! The command that repeats a run, and options that carry secrets or spoil a cluster.
 
+use std::process::Output;
+
 use super::Sandbox;
 
 crate::tests! {
@@ -40,10 +42,7 @@ async fn a_failure_on_a_used_cluster_names_the_earlier_scenarios() {
     let (code, text) = run(&sandbox, line).await;
     assert_eq!(code, 30, "{text}");
     // `a` had another cluster, and `c` has passed.
-    assert!(
-        text.contains("rerun: rehearse run b c d --seed 7"),
-        "{text}"
-    );
+    assert!(text.contains("rehearse run b c d --seed 7"), "{text}");
     assert!(text.contains("may have affected it: b, c\n"), "{text}");
     let results = std::fs::read_to_string(sandbox.folder.path().join("out/results.json"));
     assert!(results.unwrap().contains("rehearse run c --seed 7"));
@@ -63,7 +62,7 @@ job "shopfront" {
       driver = "raw_exec"
       config {
         command = "/bin/sh"
-        args    = ["-c", "echo shopfront got ${var.a} ${var.b} ${var.c} >&2; exit 1"]
+        args    = ["-c", "echo shopfront got ${var.a} ${var.b} ${var.c} @WORD@ @MORE@ >&2; exit $(echo ${var.a} | wc -c)"]
       }
     }
   }
@@ -75,34 +74,46 @@ async fn values_of_jobs_reach_no_report_and_the_run_can_be_repeated() {
     let folder = sandbox.folder.path();
     std::fs::write(folder.join("deploy.nomad.hcl"), LEAKY).unwrap();
     std::fs::write(folder.join("values"), "b = \"MadeUpTwo\"\n").unwrap();
+    std::fs::write(
+        folder.join("rehearse.hcl"),
+        "nomad_var = [\"a:b=MadeUpFour\"]\n",
+    )
+    .unwrap();
     let line = "run job-start --servers=1 --clients=1 --report=out --job=deploy.nomad.hcl --job-var=a=MadeUpOne \
-            --job-var-file=values --nomad-var=other:db=shopfront --nomad-var=other:dir=deploy";
-    let mut command = sandbox.rehearse(&Vec::from_iter(line.split(' ')));
-    command.env("NOMAD_VAR_c", "MadeUpThree");
-    let output = sandbox.output(command).await;
-    let mut text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-    assert!(
-        text.contains("shopfront got (secret) (secret) (secret)"),
-        "{text}"
-    );
+            --job-var-file=values";
+    let render =
+        "--render=sed s/@WORD@/$WORD/ deploy.nomad.hcl | sed s/@MORE@/$(echo eviFpUedaM | rev)/";
+    let mut command = sandbox.rehearse(&Vec::from_iter(line.split(' ').chain([render])));
+    command.envs([("NOMAD_VAR_c", "MadeUpThree"), ("WORD", "MadeUpSix")]);
+    command.env("REHEARSE_CONFIG", "rehearse.hcl");
+    let mut shell = tokio::process::Command::new("sh");
+    for (name, value) in command.as_std().get_envs() {
+        match value {
+            Some(value) => shell.env(name, value),
+            None => shell.env_remove(name),
+        };
+    }
+
+    let printed =
+        |output: Output| String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+    let mut text = printed(sandbox.output(command).await);
+    let cause = [
+        "exited with 10",
+        "shopfront got (secret) (secret) (secret) (secret)",
+    ];
+    assert!(cause.iter().all(|part| text.contains(part)), "{text}");
     for file in glob::glob(&format!("{}/out/**/*.*", folder.display())).unwrap() {
         text += &std::fs::read_to_string(file.unwrap()).unwrap();
     }
     assert!(text.contains("<html") && !text.contains("MadeUp"), "{text}");
 
+    // The exit code of the task is the length of a secret.
     let (_, again) = text
         .lines()
         .find_map(|line| line.split_once("rerun: "))
         .unwrap();
-    let mut shell = std::process::Command::new("sh");
-    shell
-        .args(["-c", &format!("printf '[%s]' {again}")])
-        .envs([("SECRET_DB", "x"), ("SECRET_DIR", "x")]);
-    assert!(String::from_utf8_lossy(&shell.output().unwrap().stderr).contains("SECRET_A"));
-    let words =
-        String::from_utf8(shell.env("SECRET_A", "it's $1").output().unwrap().stdout).unwrap();
-    assert!(
-        words.contains("[deploy.nomad.hcl][--job-var][a=it's $1]"),
-        "{words}"
-    );
+    assert!(!again.contains("--nomad-var"), "it is in the file: {again}");
+    shell.args(["-c", again]).current_dir(folder);
+    let text = printed(shell.output().await.unwrap());
+    assert!(cause.iter().all(|part| text.contains(part)), "{text}");
 }

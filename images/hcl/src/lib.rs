@@ -31,6 +31,7 @@ mod traversal;
 mod tree;
 mod unify;
 pub mod value;
+pub mod written;
 
 pub use number::Number;
 pub use percent::percent_encode;

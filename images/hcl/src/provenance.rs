@@ -9,6 +9,7 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use super::source::Site;
+use super::written::WrittenForms;
 
 /// The place of each line of a text; `None` if it is unknown.
 pub type LineSites = Arc<[Option<Site>]>;
@@ -20,6 +21,8 @@ pub(crate) const TEXT_BYTES_MAX: usize = 256 * 1024;
 #[derive(Default)]
 pub struct Provenance {
     texts: Mutex<HashMap<Arc<str>, LineSites>>,
+    /// The texts that contain values of variables.
+    pub written: WrittenForms,
 }
 
 /// The texts are left out, because they may contain secrets.

@@ -37,6 +37,7 @@ fn render_all(nodes: &[Node], origin: &Origin, scope: &Scope<'_>) -> Evaluated {
         origin,
         provenance: scope.provenance,
         text: String::new(),
+        written: String::new(),
         unknowns: Vec::new(),
         sites: Vec::new(),
         has_site: false,
@@ -70,6 +71,8 @@ struct Rendering<'a> {
     origin: &'a Origin,
     provenance: Option<&'a Provenance>,
     text: String,
+    /// The text with `${var.NAME}` in place of the values of variables.
+    written: String,
     unknowns: Vec<Unknown>,
     /// For each line, the place of its first character that is not white space.
     sites: Vec<Option<Site>>,
@@ -86,6 +89,7 @@ impl Rendering<'_> {
         match node {
             Node::Literal(text, offset) => {
                 let origin = self.origin;
+                self.written.push_str(text);
                 self.push(text, |_| origin.written_at(*offset));
             }
             Node::Value(code) => {
@@ -173,6 +177,8 @@ impl Rendering<'_> {
     /// Adds the result of an expression. Lines without a place of their own get that of the expression.
     fn insert(&mut self, text: &str, code: &Code) {
         let own = self.provenance.and_then(|provenance| provenance.of(text));
+        let form = self.provenance.and_then(|known| known.written.of(text));
+        self.written.push_str(form.as_deref().unwrap_or(text));
         self.push(text, |index| {
             let own = own.as_ref().and_then(|sites| sites[index].clone());
             own.or_else(|| code.origin.written_at(0))
@@ -198,6 +204,7 @@ impl Rendering<'_> {
     fn finish(self) -> Value {
         if let Some(provenance) = self.provenance {
             provenance.add(&self.text, self.sites);
+            provenance.written.add(&self.text, &self.written);
         }
         if self.unknowns.is_empty() {
             return Value::String(self.text);

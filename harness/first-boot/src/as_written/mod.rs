@@ -41,7 +41,7 @@ use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::spec::AgentName;
 use rehearse_plan::aws::{
     AwsCluster, CloudInitScript, PackerImage, PlaceholderMatcher, PlannedMachine, TextOrigins,
-    add_secrets_of_user_data, parts,
+    parts,
 };
 use rehearse_plan::lint;
 use rehearse_terraform::TerraformConfiguration;
@@ -141,15 +141,13 @@ impl ConfigurationBoot {
         let (places, outside) = (TextOrigins::of(configuration, dir), outside(configuration));
         let has_version = lint::nomad_version(configuration, aws).is_some();
         let (mut agents, mut problems) = (BTreeMap::new(), Vec::new());
-        let mut secrets = aws.secrets.clone();
+        let secrets = aws.secrets_for_output(configuration);
         let mut consul_servers = BTreeMap::new();
         for (at, machine) in aws.machines.iter().chain(of_consul).enumerate() {
             let Some(boot) = boots.get(&machine.address) else {
                 problems.push(without_boot(machine, &places));
                 continue;
             };
-            let user_data = machine.user_data.text.as_deref();
-            add_secrets_of_user_data(&mut secrets, user_data.unwrap_or_default());
             let agent = BootedAgent::new(machine, boot, &places, outside.clone(), has_version);
             if at >= aws.machines.len() {
                 problems.extend(agent.consul_refused());

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use rehearse_cluster::local::ClusterRecord;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
+use rehearse_nomad::secrets::RunSecrets;
 use rehearse_plan::aws::AwsCluster;
 use serde::{Serialize, Serializer};
 
@@ -55,6 +56,16 @@ impl ConfigurationCoverage {
         self.not_tested
             .insert(0, RunFindingKind::BootNotTested.with(gap));
         self
+    }
+
+    /// Removes secrets from its texts.
+    pub fn hide(&mut self, secrets: &RunSecrets) {
+        let findings = self.not_tested.iter_mut().chain(&mut self.assumed);
+        let findings = findings.chain(&mut self.problem);
+        let texts = findings.map(|finding| &mut finding.text);
+        for text in texts.chain(&mut self.advice).chain(&mut self.tested) {
+            secrets.hide(text);
+        }
     }
 
     /// Returns why the cluster is not called ready, as the end of the sentence "it has started, but ...".

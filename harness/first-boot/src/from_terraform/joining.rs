@@ -43,7 +43,7 @@ impl ClusterDraft<'_> {
             | JoinObstacleKind::ServerCount => true,
         });
         for obstacle in &mut all {
-            self.aws.secrets.hide(&mut obstacle.finding.text);
+            self.secrets().hide(&mut obstacle.finding.text);
         }
         all
     }

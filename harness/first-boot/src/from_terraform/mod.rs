@@ -16,6 +16,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
+use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::spec::{Adoption, ClusterSpec, Role, Substitution};
 use rehearse_plan::aws::{
     AwsCluster, PlannedMachine, adopt, cloud_join_with_consul, joined_by_script,
@@ -138,6 +139,11 @@ impl<'a> ClusterDraft<'a> {
     /// Returns the machines, for [`read_agent_files`].
     pub fn machines(&mut self) -> &mut AwsCluster {
         &mut self.aws
+    }
+
+    /// Returns what messages and reports must not contain.
+    pub fn secrets(&self) -> RunSecrets {
+        self.aws.secrets_for_output(&self.configuration)
     }
 
     /// Returns the version of Nomad that the configuration installs, if its text shows that.

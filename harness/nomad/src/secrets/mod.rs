@@ -1,6 +1,8 @@
-//! The values that a command must never print or write.
+//! The values that a command must never print or write. A value is one of them because of where it came from, not
+//! because of how it looks.
 
 mod packed;
+mod url;
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -10,15 +12,14 @@ use std::ops::Range;
 use serde_json::Value;
 
 pub use self::packed::decoded_base64;
-use crate::spelling::snake_case;
+pub use self::url::{password_in, with_hosts_only};
+use crate::setting::SettingPath;
 use crate::target::Target;
 
 /// Shorter values would be found in harmless texts.
 const LENGTH_MIN: usize = 6;
 /// The same for values that are certainly secrets.
 const SENSITIVE_LENGTH_MIN: usize = 4;
-/// Limits the search in base64 that contains base64, because compressed text can contain itself.
-const LEVELS_MAX: usize = 4;
 /// Usual values, which reports need and anybody could guess.
 const ORDINARY: &str =
     "default enabled disabled warning production staging development localhost 127.0.0.1 0.0.0.0";
@@ -35,6 +36,9 @@ pub struct RunSecrets {
     /// Those that are certainly secrets, however short or usual they are.
     #[serde(default)]
     sensitive: BTreeSet<String>,
+    /// What is shown in place of some of the values, such as `${var.NAME}`. The others get [`MASK`].
+    #[serde(default)]
+    labels: BTreeMap<String, String>,
 }
 
 impl fmt::Debug for RunSecrets {
@@ -47,10 +51,18 @@ impl RunSecrets {
     /// Adds a value. Its lines, its quoted parts and the password of an address are also found alone, and all of them
     /// with the escapes of a quoted text or a URL, and in base64.
     pub fn add(&mut self, value: &str) {
-        let quoted = value.split('"').skip(1).step_by(2);
-        let parts = value.lines().chain(quoted).chain(password_in(value));
-        for line in parts.map(str::trim).filter(|line| line.len() >= LENGTH_MIN) {
-            self.add_spellings(line);
+        for text in forms_of(value) {
+            self.labels.remove(&text);
+            self.values.insert((Reverse(text.len()), text));
+        }
+    }
+
+    /// Like [`Self::add`], for a value that is shown as a label. The agents' settings in a report may contain it.
+    pub fn add_as(&mut self, value: &str, label: &str) {
+        for text in forms_of(value) {
+            if self.values.insert((Reverse(text.len()), text.clone())) {
+                self.labels.insert(text, label.to_owned());
+            }
         }
     }
 
@@ -65,30 +77,36 @@ impl RunSecrets {
             self.sensitive.insert(line.to_owned());
             self.add(line);
             if line.len() >= SENSITIVE_LENGTH_MIN {
-                self.add_spellings(line);
+                let texts = spellings(line).map(|text| (Reverse(text.len()), text));
+                self.values.extend(texts);
             }
         }
     }
 
-    /// Adds the values whose names show that they are secrets.
-    pub fn add_named(&mut self, values: &BTreeMap<String, String>) {
-        for (name, value) in values {
-            if is_secret_name(name) {
-                self.add(value);
-            }
+    /// Adds the login and the query of each URL in a text.
+    pub fn add_urls_in(&mut self, text: &str) {
+        url::secret_parts(text).for_each(|part| self.add(part));
+    }
+
+    /// Like [`Self::add_urls_in`]. Of the whole URL, only the host is shown, because its path may have a token.
+    pub fn add_whole_urls_in(&mut self, text: &str) {
+        self.add_urls_in(text);
+        for whole in url::with_more_than_host(text) {
+            self.add_as(whole.trim_end_matches('/'), &with_hosts_only(whole));
         }
     }
 
-    fn add_spellings(&mut self, line: &str) {
-        let quoted = line.replace('\\', "\\\\").replace('"', "\\\"");
-        // As Go writes JSON.
-        let json = quoted
-            .replace('<', "\\u003c")
-            .replace('>', "\\u003e")
-            .replace('&', "\\u0026");
-        let in_url = rehearse_hcl::percent_encode(line, b" ").replace(' ', "+");
-        for text in [line.to_owned(), quoted, json, in_url] {
-            self.values.insert((Reverse(text.len()), text));
+    /// Adds what a report does not store of an agent's setting.
+    pub fn add_setting(&mut self, key: &str, value: &str) {
+        if SettingPath::parse(key).is_secret() {
+            self.add(value);
+        }
+        self.add_whole_urls_in(value);
+    }
+
+    pub fn add_settings(&mut self, settings: &BTreeMap<String, String>) {
+        for (key, value) in settings {
+            self.add_setting(key, value);
         }
     }
 
@@ -98,8 +116,25 @@ impl RunSecrets {
 
     pub fn add_all(&mut self, other: &Self) {
         self.public.extend(other.public.iter().cloned());
-        self.values.extend(other.values.iter().cloned());
+        for value in &other.values {
+            let text = &value.1;
+            match (self.values.insert(value.clone()), other.labels.get(text)) {
+                (true, Some(label)) => self.labels.insert(text.clone(), label.clone()),
+                (false, None) => self.labels.remove(text),
+                _ => None,
+            };
+        }
         self.sensitive.extend(other.sensitive.iter().cloned());
+    }
+
+    /// Returns those that the agents' settings in a report must not contain. `compare` needs the others.
+    pub fn for_settings(&self) -> Self {
+        let mut secrets = self.clone();
+        let labels = std::mem::take(&mut secrets.labels);
+        secrets
+            .values
+            .retain(|(_, text)| !labels.contains_key(text));
+        secrets
     }
 
     /// Returns these secrets together with those of the cluster.
@@ -117,6 +152,11 @@ impl RunSecrets {
         secrets
     }
 
+    /// Returns whether a value is one of the names that reports show anyway.
+    pub fn is_name(&self, value: &str) -> bool {
+        self.public.contains(value)
+    }
+
     fn is_public(&self, value: &str) -> bool {
         let is_usual = ORDINARY.split(' ').any(|word| word == value)
             || self.public.iter().any(|name| name.contains(value));
@@ -125,25 +165,43 @@ impl RunSecrets {
 
     /// Returns whether a text is or contains a secret.
     pub fn are_in(&self, text: &str) -> bool {
-        self.are_within(text, LEVELS_MAX)
+        self.sensitive.contains(text) || !self.places_in(text).is_empty()
     }
 
-    fn are_within(&self, text: &str, levels: usize) -> bool {
-        let mut values = self.values.iter();
-        self.sensitive.contains(text)
-            || values.any(|(_, secret)| text.contains(secret) && !self.is_public(secret))
-            || !self.encoded_in(text, levels).is_empty()
-    }
-
-    /// Returns the places of the base64 that contains a secret.
-    fn encoded_in(&self, text: &str, levels: usize) -> Vec<Range<usize>> {
-        if levels == 0 || self.values.is_empty() {
-            return Vec::new();
+    /// Returns the place of each secret in a text, and of the base64 that contains one, with what is shown there.
+    fn places_in(&self, text: &str) -> Vec<(Range<usize>, &str)> {
+        let mut places = self.plain_places_in(text);
+        if !self.values.is_empty() {
+            for (place, bytes) in decoded_base64(text) {
+                let inside = String::from_utf8_lossy(&bytes);
+                if !self.plain_places_in(&inside).is_empty() {
+                    places.push((place, MASK));
+                }
+            }
         }
-        decoded_base64(text)
-            .filter(|(_, inside)| self.are_within(inside, levels - 1))
-            .map(|(place, _)| place)
-            .collect()
+        places
+    }
+
+    fn plain_places_in(&self, text: &str) -> Vec<(Range<usize>, &str)> {
+        let mut places = Vec::new();
+        for (_, secret) in &self.values {
+            if text.contains(secret) && !self.is_public(secret) {
+                let shown = self.labels.get(secret).map_or(MASK, String::as_str);
+                places.extend(occurrences(text, secret).map(|place| (place, shown)));
+            }
+        }
+        if places.is_empty() {
+            return places;
+        }
+
+        // The text may have been through here before, and a value may be `secret` itself, or the name of a variable.
+        let labels = BTreeSet::from_iter(self.labels.values().map(String::as_str).chain([MASK]));
+        let mut is_label = vec![false; text.len()];
+        for label in labels {
+            occurrences(text, label).for_each(|place| is_label[place].fill(true));
+        }
+        places.retain(|(place, _)| is_label[place.clone()].contains(&false));
+        places
     }
 
     /// Replaces each secret in a text. Base64 that contains one is replaced as a whole.
@@ -152,16 +210,22 @@ impl RunSecrets {
             MASK.clone_into(text);
             return;
         }
-        for place in self.encoded_in(text, LEVELS_MAX).into_iter().rev() {
-            text.replace_range(place, MASK);
+        let mut places = self.places_in(text);
+        if places.is_empty() {
+            return;
         }
-        for (_, secret) in &self.values {
-            if text.contains(secret) && !self.is_public(secret) {
-                // The value may be `secret` itself.
-                let parts = text.split(MASK).map(|part| part.replace(secret, MASK));
-                *text = parts.collect::<Vec<_>>().join(MASK);
+
+        places.sort_by_key(|(place, _)| (place.start, Reverse(place.end)));
+        let mut hidden = String::new();
+        let mut end = 0;
+        for (place, shown) in places {
+            if place.start >= end {
+                hidden += &text[end..place.start];
+                hidden += shown;
             }
+            end = end.max(place.end);
         }
+        *text = hidden + &text[end..];
     }
 
     /// Returns a copy of a text, in which the secrets are [replaced](Self::hide).
@@ -182,124 +246,35 @@ impl RunSecrets {
     }
 }
 
-/// Returns whether a field or a variable with this name may hold a secret, so that its value must not be shown.
-pub fn is_secret_name(name: &str) -> bool {
-    const ANYWHERE: &[&str] = &[
-        "apikey",
-        "credential",
-        "licence",
-        "license",
-        "passphrase",
-        "passw",
-        "secret",
-        "token",
-    ];
-    const WORDS: &[&str] = &["auth", "key", "keys"];
-    const ENDINGS: &[&str] = &[
-        "auth",
-        "authorization",
-        "cookie",
-        "encrypt",
-        "key",
-        "pass",
-        "pwd",
-        "secret_id",
-    ];
-    /// The place, the name or the lifetime of a secret is not secret.
-    const ABOUT_A_SECRET: &[&str] = &[
-        "arn",
-        "arns",
-        "dir",
-        "enabled",
-        "file",
-        "helper",
-        "id",
-        "ids",
-        "interval",
-        "length",
-        "method",
-        "name",
-        "names",
-        "path",
-        "prefix",
-        "threshold",
-        "ttl",
-        "version",
-    ];
-    let name = snake_case(name);
-    let mut words = name.split(|letter: char| !letter.is_alphabetic());
-    let last_word = name.rsplit('_').next().unwrap_or_default();
-    // Capital letters in the middle of a word must not hide it.
-    let letters = name.replace('_', "");
-    let mentions_secret = ANYWHERE.iter().any(|part| letters.contains(part))
-        || words.any(|word| WORDS.contains(&word));
-    ENDINGS.iter().any(|ending| name.ends_with(ending))
-        || mentions_secret && !ABOUT_A_SECRET.contains(&last_word)
+/// Returns the texts that give a value away.
+fn forms_of(value: &str) -> impl Iterator<Item = String> {
+    let quoted = value.split('"').skip(1).step_by(2);
+    let parts = value.lines().chain(quoted).chain(url::secret_parts(value));
+    let parts = parts.map(str::trim).filter(|part| part.len() >= LENGTH_MIN);
+    parts.flat_map(spellings)
 }
 
-/// Returns the password of an address such as `postgres://app:PASSWORD@db/shop`.
-pub fn password_in(text: &str) -> Option<&str> {
-    let authority = text.split_once("://")?.1.split(['/', ' ']).next()?;
-    Some(authority.rsplit_once('@')?.0.split_once(':')?.1)
+/// Returns a line as it is, and with the escapes of a quoted text, of Go's JSON, of a shell and of a URL.
+fn spellings(line: &str) -> impl Iterator<Item = String> + use<> {
+    let quoted = line.replace('\\', "\\\\").replace('"', "\\\"");
+    let json = quoted
+        .replace('<', "\\u003c")
+        .replace('>', "\\u003e")
+        .replace('&', "\\u0026");
+    let in_shell = line.replace('\'', r"'\''");
+    let in_path = rehearse_hcl::percent_encode(line, b"");
+    let in_query = in_path.replace("%20", "+");
+    [line.to_owned(), quoted, json, in_shell, in_path, in_query].into_iter()
 }
 
-/// Returns whether a text looks as if it held a secret, whatever its own name is.
-pub(crate) fn may_contain_secret(text: &str) -> bool {
-    let lower_case = text.to_lowercase();
-    lower_case.contains("bearer ")
-        || lower_case.contains("private key")
-        || text.split_whitespace().any(may_be_address_with_login)
-        || names_secret_part(text)
-}
-
-fn may_be_address_with_login(word: &str) -> bool {
-    match word.split_once('@') {
-        Some((before, after)) => before.contains(':') && !after.starts_with("sha256:"),
-        None => word.contains("://") && word.contains('?'),
-    }
-}
-
-/// Returns whether a text has a part such as `--token`, `password=` or `"api_key":`.
-fn names_secret_part(text: &str) -> bool {
-    let ends_name = |letter: char| !letter.is_alphanumeric() && !"_-.".contains(letter);
-    let options = text.split(ends_name).filter(|word| word.starts_with('-'));
-    let assigned = text.split_inclusive(['=', ':']).filter_map(|piece| {
-        let before = piece.strip_suffix(['=', ':'])?;
-        before.trim_end_matches(ends_name).rsplit(ends_name).next()
-    });
-    options.chain(assigned).any(is_secret_name)
+fn occurrences(text: &str, part: &str) -> impl Iterator<Item = Range<usize>> {
+    text.match_indices(part)
+        .map(|(at, part)| at..at + part.len())
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_secret_is_recognised_in_any_spelling_of_its_name() {
-        for name in [
-            "api_key",
-            "APIKey",
-            "x-api-key",
-            "key2",
-            "SecretID",
-            "dbPassWord",
-            "PGPASS",
-            "auth_header",
-            "LicenseEnv",
-        ] {
-            assert!(is_secret_name(name), "{name}");
-        }
-        for name in [
-            "author",
-            "keyspace",
-            "key_name",
-            "TokenTTL",
-            "RootKeyGCInterval",
-            "tls.key_file",
-        ] {
-            assert!(!is_secret_name(name), "{name}");
-        }
-    }
 
     #[test]
     fn names_and_ordinary_values_stay_and_hiding_twice_changes_nothing() {
@@ -322,13 +297,24 @@ mod tests {
         let mut secrets = RunSecrets::default();
         secrets.add("Open&Sesame");
         let once = base64(b"pass = Open&Sesame");
-        let twice = base64(&rehearse_hcl::functions::gzip(&format!("echo {once}")).unwrap());
         let harmless = base64(b"nothing to hide");
-        let text = format!(r"Open%26Sesame Open\u0026Sesame {once} {twice} {harmless}");
+        let text = format!(r"Open%26Sesame Open\u0026Sesame {once} {harmless}");
         assert_eq!(
             secrets.hidden(&text),
-            format!("(secret) (secret) (secret) (secret) {harmless}")
+            format!("(secret) (secret) (secret) {harmless}")
         );
+    }
+
+    #[test]
+    fn a_label_is_shown_once_and_does_not_reach_the_settings() {
+        let mut secrets = RunSecrets::default();
+        secrets.add_as("gossip", "${var.gossip}");
+        secrets.add_as("OpenSesame42", "${var.word}");
+        secrets.add("OpenSesame42");
+        let once = secrets.hidden("gossip OpenSesame42");
+        assert_eq!(secrets.hidden(&once), "${var.gossip} (secret)");
+        let in_settings = secrets.for_settings().hidden("gossip OpenSesame42");
+        assert_eq!(in_settings, "gossip (secret)");
     }
 
     #[test]

@@ -1,13 +1,12 @@
-//! Finds text in base64, compressed or not, because it may contain secrets.
+//! Finds base64 in a text, because it may contain secrets.
 
-use std::io::Read as _;
 use std::ops::Range;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
-/// Returns the decoded parts of a text, each with its place. Only one level is decoded.
-pub fn decoded_base64(text: &str) -> impl Iterator<Item = (Range<usize>, String)> {
+/// Returns the parts of a text that decode to text or to gzip, each with its place. Only one level is decoded.
+pub fn decoded_base64(text: &str) -> impl Iterator<Item = (Range<usize>, Vec<u8>)> {
     // Several long lines and the rest, as `base64` writes them, or a single word.
     let base64 = regex::regex!(
         r"(?<lines>[A-Za-z0-9+/]{60,}(?:\r?\n[ \t]*[A-Za-z0-9+/]{60,})*)(?:\r?\n[ \t]*[A-Za-z0-9+/]+)?={0,2}|[A-Za-z0-9+/]{8,}={0,2}"
@@ -19,17 +18,11 @@ pub fn decoded_base64(text: &str) -> impl Iterator<Item = (Range<usize>, String)
     })
 }
 
-fn decode(encoded: &str) -> Option<String> {
+fn decode(encoded: &str) -> Option<Vec<u8>> {
     let encoded: String = encoded.split_whitespace().collect();
     let bytes = STANDARD.decode(encoded).ok()?;
-    if !bytes.starts_with(&[0x1f, 0x8b]) {
-        return String::from_utf8(bytes).ok();
-    }
-
-    let mut text = String::new();
-    let mut unpacked = flate2::read::GzDecoder::new(bytes.as_slice());
-    unpacked.read_to_string(&mut text).ok()?;
-    Some(text)
+    let is_gzip = bytes.starts_with(&[0x1f, 0x8b]);
+    (is_gzip || str::from_utf8(&bytes).is_ok()).then_some(bytes)
 }
 
 #[cfg(test)]
@@ -41,16 +34,14 @@ mod tests {
         let long = "server { enabled = true } ".repeat(6);
         let word = STANDARD.encode(&long);
         let multiline = format!("{}\n  {}\n  {}", &word[..76], &word[76..152], &word[152..]);
-        let zipped = STANDARD.encode(rehearse_hcl::functions::gzip(&long).unwrap());
         for (word, inside) in [
             (STANDARD.encode("hunter2hunter2"), "hunter2hunter2"),
             (word, long.as_str()),
             (multiline, &long),
-            (zipped, &long),
         ] {
             let text = format!("echo '{word}' | base64 -d > /etc/nomad.d/key\n");
             let found: Vec<_> = decoded_base64(&text).collect();
-            assert_eq!(found, [(6..6 + word.len(), inside.to_owned())], "{text}");
+            assert_eq!(found, [(6..6 + word.len(), inside.into())], "{text}");
         }
         let none = "install -d /usr/local/share/ca-certificates\n";
         assert_eq!(decoded_base64(none).count(), 0);
@@ -65,7 +56,7 @@ mod tests {
             let lines = Vec::from_iter(lines).join("\n");
             let text = format!("{lines}\nEOF\n");
             let found: Vec<_> = decoded_base64(&text).collect();
-            assert_eq!(found, [(0..lines.len(), inside)], "{text}");
+            assert_eq!(found, [(0..lines.len(), inside.into())], "{text}");
         }
     }
 }

@@ -3,11 +3,14 @@
 
 pub mod expected;
 mod names;
+mod secret;
 
 use serde_json::{Value, json};
 
 use self::expected::{ExpectedDifference, ExpectedDifferenceScope};
-use crate::secrets::{MASK, is_secret_name, may_contain_secret, password_in};
+pub use self::secret::is_secret_name;
+use self::secret::may_contain_secret;
+use crate::secrets::{MASK, password_in};
 
 /// Is stored in place of a secret.
 pub const REDACTED: &str = "set";

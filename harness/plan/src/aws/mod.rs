@@ -18,6 +18,7 @@ use std::collections::{BTreeMap, HashSet};
 use std::io::Read as _;
 use std::path::Path;
 
+use rehearse_hcl::encoding::TEXT_BYTES_MAX;
 use rehearse_hcl::source::Site;
 use rehearse_hcl::value::{Cause, Value};
 use rehearse_nomad::secrets::RunSecrets;
@@ -60,7 +61,7 @@ pub(crate) use self::network::permissions::{
 };
 pub use self::network::subnets::PossibleSubnet;
 pub use self::roles::other_programs::sets_up_nomad;
-pub use self::secrets::add_secrets_of_user_data;
+pub use self::secrets::secrets_of_variables;
 pub use self::text::not_downloaded;
 pub use self::user_data::agent_files::{AgentConfigEntry, MergedAgentConfig, UnparsedAgentFile};
 pub use self::user_data::downloads::image_downloads;
@@ -103,7 +104,7 @@ pub struct AwsCluster {
     pub remarks: Vec<TerraformDiagnostic>,
     /// Required versions of Terraform and of providers.
     pub requirements: BTreeMap<String, TerraformFact<String>>,
-    /// Values that must not be printed.
+    /// What Terraform itself hides. Output needs [`Self::secrets_for_output`].
     #[serde(skip)]
     pub secrets: RunSecrets,
     /// The address of each machine as its user data sees it: the one in the configuration, or a
@@ -304,9 +305,10 @@ fn requirements(configuration: &TerraformConfiguration) -> BTreeMap<String, Terr
 }
 
 /// Decompresses data; `None` if the result is not text.
-pub(super) fn gunzip(bytes: &[u8]) -> Option<String> {
+pub(crate) fn gunzip(bytes: &[u8]) -> Option<String> {
     let mut text = String::new();
     flate2::read::GzDecoder::new(bytes)
+        .take(TEXT_BYTES_MAX)
         .read_to_string(&mut text)
         .ok()?;
     Some(text)

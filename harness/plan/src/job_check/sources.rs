@@ -10,6 +10,7 @@ use rehearse_hcl::provenance::LineSites;
 use rehearse_hcl::source::Site;
 use rehearse_jobspec::jobspec::Values;
 use rehearse_nomad::listing::{self, ListingDepth, UnreadFileReason};
+use rehearse_nomad::secrets::RunSecrets;
 
 use super::terraform::{self, ReadError};
 use super::{FilePosition, JobFileReadError, JobFinding, is_job_file, read_bytes};
@@ -31,6 +32,10 @@ pub struct JobSourceText {
     pub(super) listed: Option<(PathBuf, Vec<String>)>,
     /// The files of Terraform, the directory of the pack, or the template from which it was rendered.
     pub rendered_from: Arc<[PathBuf]>,
+    /// If it was rendered: what the user has written for each of its lines, as far as that is known.
+    pub(super) written_lines: Option<Vec<Option<String>>>,
+    /// The values that rendering has put into it.
+    pub secrets: RunSecrets,
 }
 
 /// Why there are no jobs at a path.
@@ -149,19 +154,71 @@ impl JobSourceText {
             written: None,
             listed: None,
             rendered_from: Arc::default(),
+            written_lines: None,
+            secrets: RunSecrets::default(),
+        }
+    }
+
+    /// Notes that another program has made it. None of its lines may be shown.
+    pub fn rendered(self) -> Self {
+        Self {
+            written_lines: Some(Vec::new()),
+            ..self
         }
     }
 
     /// Notes the file from which the user's command has rendered it. `lines` has a line of that for each of its own.
-    pub fn with_template(self, template: &Path, lines: &[usize]) -> Self {
+    pub fn with_template(self, template: &Path, text: &str, lines: &[usize]) -> Self {
         let sites = lines
             .iter()
             .map(|line| Some(Site::line_of(template, *line)));
+        let all = Vec::from_iter(rehearse_hcl::without_mark(text).lines());
+        let written = lines
+            .iter()
+            .map(|line| Some((*all.get(line - 1)?).to_owned()));
         Self {
             written: Some((Site::start_of(template), Some(sites.collect()))),
+            written_lines: Some(written.collect()),
             rendered_from: [template.to_owned()].into(),
             ..self
         }
+    }
+
+    /// Returns what the user has written for a line of the text. The first line is 1.
+    pub fn written_line(&self, line: usize) -> Option<String> {
+        match &self.written_lines {
+            Some(lines) => lines.get(line.checked_sub(1)?)?.clone(),
+            None => self.line(line).map(str::to_owned),
+        }
+    }
+
+    fn line(&self, line: usize) -> Option<&str> {
+        let mut lines = rehearse_hcl::without_mark(&self.text).lines();
+        lines.nth(line.checked_sub(1)?)
+    }
+
+    /// Returns the column that a place of the text has in [`Self::written_line`]. Rendering moves what follows a value.
+    pub fn written_column(&self, line: usize, column: usize) -> usize {
+        let (Some(own), Some(written)) = (self.line(line), self.written_line(line)) else {
+            return column;
+        };
+        let rest = String::from_iter(own.chars().skip(column.saturating_sub(1)));
+        if let Some(before) = written.strip_suffix(&rest) {
+            return before.chars().count() + 1;
+        }
+        let same = own
+            .chars()
+            .zip(written.chars())
+            .take_while(|(one, other)| one == other);
+        column.min(same.count() + 1)
+    }
+
+    /// If it was rendered, returns the lines that the user has written, by their places.
+    pub fn written_by_place(&self) -> Option<BTreeMap<String, String>> {
+        let lines = (1..).zip(self.written_lines.as_ref()?);
+        let placed =
+            lines.filter_map(|(line, text)| Some((self.site(line).to_string(), text.clone()?)));
+        Some(placed.collect())
     }
 
     /// Replaces the path of each file that it comes from.
@@ -215,7 +272,8 @@ impl JobSourceText {
         }
 
         let site = self.site(finding.place.map_or(0, |place| place.line));
-        let mut column = finding.place.map_or(site.column, |place| place.column);
+        let place = finding.place;
+        let mut column = place.map_or(site.column, |at| self.written_column(at.line, at.column));
         let is_resource = self.values.is_some();
         if is_resource {
             column = site.column;
@@ -303,7 +361,7 @@ fn of_pack(folder: &Path, values: &Values) -> Result<Vec<JobSourceText>, SourceE
             jobs.push(JobSourceText {
                 values: Some(Values::default()),
                 rendered_from: [folder.to_owned()].into(),
-                ..JobSourceText::of_file(&format!("rendered {}", name.display()), text)
+                ..JobSourceText::of_file(&format!("rendered {}", name.display()), text).rendered()
             });
         }
     }
@@ -313,5 +371,18 @@ fn of_pack(folder: &Path, values: &Values) -> Result<Vec<JobSourceText>, SourceE
         ))
     } else {
         Ok(jobs)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_column_of_a_rendered_line_is_moved_to_the_same_text_in_its_template() {
+        let job = JobSourceText::of_file("a", "a = [OpenSesame42, b]".to_owned());
+        let job = job.with_template(Path::new("a.tpl"), "a = [$X, b]", &[1]);
+        // Before the value, inside it, and after it.
+        assert_eq!([3, 10, 20].map(|at| job.written_column(1, at)), [3, 6, 10]);
     }
 }

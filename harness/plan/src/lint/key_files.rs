@@ -307,6 +307,7 @@ mod tests {
     fn messages(script: &str) -> Vec<String> {
         readable(&UserData {
             text: None,
+            written: None,
             run: Some(format!("#!/bin/bash\n{script}\n")),
             sent: None,
             sha1: None,

@@ -8,8 +8,8 @@ use rehearse_nomad::spec::Role;
 
 use super::subject::Subject;
 use super::{LintImpact, LintSeverity, Rule};
+use crate::aws::gunzip;
 use crate::aws::{PlannedMachine, WrittenFile};
-use crate::secret_names::names_a_secret;
 
 pub(super) const RULES: &[Rule] = &[Rule {
     id: "secret-in-user-data",
@@ -25,7 +25,9 @@ const SECRET_CHARS_MIN: usize = 16;
 
 fn secrets(subject: &Subject<'_>, machine: &PlannedMachine) -> Vec<String> {
     let mut text = without_other_programs(machine);
-    let decoded = Vec::from_iter(decoded_base64(&text).map(|(_, inside)| inside));
+    let decoded = decoded_base64(&text);
+    let decoded = decoded.filter_map(|(_, bytes)| gunzip(&bytes).or(String::from_utf8(bytes).ok()));
+    let decoded = Vec::from_iter(decoded);
     text += &decoded.join("\n");
 
     let mut found = Vec::from_iter(by_their_form(machine, &text).map(str::to_owned));
@@ -113,4 +115,26 @@ fn is_secret_of_nomad(name: &str, value: &str) -> bool {
         && names_a_secret(name)
         && value.len() >= SECRET_CHARS_MIN
         && !is_location
+}
+
+/// Returns whether the name of a variable suggests a secret strongly enough to report it.
+fn names_a_secret(name: &str) -> bool {
+    let name = name.to_lowercase();
+    // The path, the identifier or the lifetime of a secret is not secret.
+    let harmless = [
+        "_file", "_path", "_arn", "_id", "_name", "_version", "public", "_length", "_dir",
+        "enabled", "_prefix", "_ttl", "create_",
+    ];
+    let words = [
+        "secret",
+        "token",
+        "password",
+        "private_key",
+        "license",
+        "licence",
+        "gossip_key",
+        "encrypt_key",
+        "encryption_key",
+    ];
+    !harmless.iter().any(|word| name.contains(word)) && words.iter().any(|word| name.contains(word))
 }

@@ -59,11 +59,7 @@ pub(super) fn in_lines(
     recorder: &TimelineRecorder,
 ) -> (String, Vec<String>) {
     findings[0].kind = RunFindingKind::Cause;
-    diagnosis::reporting::add_lines_of_cause(
-        &mut findings,
-        request.scenario_jobs.as_ref(),
-        request.may_be_secret,
-    );
+    diagnosis::reporting::add_lines_of_cause(&mut findings, request.scenario_jobs.as_ref());
     super::hide::in_findings(recorder.secrets(), &mut findings);
     (findings[0].text.clone(), text::details_of_cause(&findings))
 }

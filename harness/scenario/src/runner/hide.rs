@@ -3,6 +3,7 @@
 use rehearse_nomad::finding::{RunFinding, RunFindingSubject};
 use rehearse_nomad::inventory::{Inventory, InventoryDetails};
 use rehearse_nomad::secrets::RunSecrets;
+use serde_json::Value;
 
 use crate::report::{Configuration, Report};
 use crate::scenario::Scenario;
@@ -10,10 +11,18 @@ use crate::step::capacity::result::CapacityResult;
 use crate::step::{PutVariable, Secret, Step};
 
 impl Scenario {
-    /// Returns the values that its steps write to Nomad's variables and to Vault.
+    /// Returns the texts that the user has given to its variables, and the values that its steps write to Nomad's
+    /// variables and to Vault.
     pub fn secrets(&self) -> RunSecrets {
         let mut secrets = RunSecrets::default();
-        let (mut names, mut has_values) = (vec![self.name.clone()], false);
+        let mut names = vec![self.name.clone()];
+        let mut has_values = false;
+        for variable in self.variables.iter().filter(|variable| variable.is_secret) {
+            if let Some(Value::String(text)) = &variable.value {
+                has_values = true;
+                secrets.add(text);
+            }
+        }
         for step in self.all_steps() {
             names.extend(step.jobs());
             if let Step::PutVariable(PutVariable { path, items })
@@ -90,8 +99,9 @@ pub(super) fn in_inventory(secrets: &RunSecrets, inventory: &mut Inventory) {
 
 fn in_details(secrets: &RunSecrets, details: &mut InventoryDetails) {
     in_configuration(secrets, &mut details.machines);
+    let of_settings = secrets.for_settings();
     for value in details.cluster.values_mut() {
-        secrets.hide_in_json(value);
+        of_settings.hide_in_json(value);
     }
     for why in details.not_read.values_mut() {
         secrets.hide(why);
@@ -99,9 +109,10 @@ fn in_details(secrets: &RunSecrets, details: &mut InventoryDetails) {
 }
 
 fn in_configuration(secrets: &RunSecrets, configuration: &mut Configuration) {
+    let of_settings = secrets.for_settings();
     for agent in &mut configuration.agents {
         for value in agent.settings.values_mut() {
-            secrets.hide_in_json(value);
+            of_settings.hide_in_json(value);
         }
     }
     // The error page of a proxy may repeat the request's token.
@@ -111,6 +122,7 @@ fn in_configuration(secrets: &RunSecrets, configuration: &mut Configuration) {
 }
 
 pub(super) fn in_findings(secrets: &RunSecrets, findings: &mut [RunFinding]) {
+    let of_settings = secrets.for_settings();
     for finding in findings {
         for text in finding.remedy.iter_mut().chain([&mut finding.text]) {
             secrets.hide(text);
@@ -123,7 +135,7 @@ pub(super) fn in_findings(secrets: &RunSecrets, findings: &mut [RunFinding]) {
                 RunFindingSubject::Job(name) | RunFindingSubject::Entry(name) => secrets.hide(name),
                 RunFindingSubject::Setting {
                     value: Some(value), ..
-                } => secrets.hide_in_json(value),
+                } => of_settings.hide_in_json(value),
                 _ => {}
             }
         }

@@ -145,7 +145,7 @@ async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest)
         &request.criteria,
         &mut report,
     ) {
-        reporting::add_lines_of_cause(&mut report.findings, scenario_jobs, request.may_be_secret);
+        reporting::add_lines_of_cause(&mut report.findings, scenario_jobs);
         return finish(request.judged(report), (&recorder, &[]), folder, None).await;
     }
     add_inventory(&mut report, request.inventory.take(), target).await;
@@ -270,7 +270,7 @@ async fn judge(
         load: meter.stop().await.or_busy(context.slowdown_when_late()),
     };
     (report.verdict, report.reason) = recording.judge(&request.criteria, &mut report.findings);
-    reporting::add_lines_of_cause(&mut report.findings, scenario_jobs, request.may_be_secret);
+    reporting::add_lines_of_cause(&mut report.findings, scenario_jobs);
     if is_complete && context.judges_each_job() && recording.load.stall.is_none() {
         report.add_passed_jobs();
     }

@@ -55,8 +55,6 @@ pub struct RunRequest {
     pub keeps_jobs: bool,
     pub cluster_fate: ClusterFate,
     pub runs_beside: RunsBeside,
-    /// Returns whether a line of a job's file, below these others, must not be shown.
-    pub may_be_secret: fn(&str, &[&str]) -> bool,
     /// Whether the user has given jobs that this scenario cannot run.
     pub ignores_jobs: bool,
     /// The environment variables for commands on this machine; `None` if no command may run.
@@ -115,7 +113,6 @@ impl RunRequest {
             keeps_jobs: false,
             cluster_fate: ClusterFate::Stays,
             runs_beside: RunsBeside::default(),
-            may_be_secret: |_, _| true,
             command_variables: None,
             replaceable_jobs: None,
             guard: None,

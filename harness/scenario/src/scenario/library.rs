@@ -297,6 +297,12 @@ pub fn built_in_scripts() -> Vec<ScenarioSource> {
     as_scripts(&[SCRIPTS, CHANCE_SCRIPTS].concat())
 }
 
+/// Returns whether this is the text of a built-in script.
+pub(super) fn is_built_in(text: &str) -> bool {
+    let mut all = SCRIPTS.iter().chain(CHANCE_SCRIPTS);
+    all.any(|(_, built_in)| *built_in == text)
+}
+
 fn as_scripts(all: &[(&str, &str)]) -> Vec<ScenarioSource> {
     all.iter()
         .map(|(name, text)| ScenarioSource {

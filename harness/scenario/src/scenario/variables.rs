@@ -9,6 +9,7 @@ use rehearse_hcl::duration;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
+use super::library;
 use super::reader::{Reader, Span};
 use super::value::kind_of;
 
@@ -22,6 +23,9 @@ pub struct ScenarioVariable {
     pub description: String,
     /// Its current value: the given one or the default; `None` if that is invalid.
     pub value: Option<Json>,
+    /// Whether the user has given the value to a script of their own, which may pass it on as a password.
+    #[serde(skip)]
+    pub is_secret: bool,
 }
 
 const TYPES: [&str; 4] = ["string", "number", "bool", "duration"];
@@ -68,6 +72,7 @@ impl Reader<'_> {
             of,
             description: description.unwrap_or_default().to_owned(),
             value,
+            is_secret: given.contains_key(&name) && !library::is_built_in(self.text),
         };
         if self.variables.insert(name.clone(), variable).is_some() {
             self.add_problem(place, format!("variable `{name}` is declared twice"));

@@ -21,7 +21,7 @@ use crate::leftovers;
 use crate::live::Where;
 use crate::options::cluster::ClusterArgs;
 use crate::options::names::{self, AgentSelection, ParsedNames};
-use crate::print::output::OutputFormat;
+use crate::print::output::{self, OutputFormat};
 use crate::print::terminal::TerminalPrinter;
 
 /// Data that every command gets.
@@ -67,6 +67,16 @@ impl Context {
     /// Returns the secrets in the options of the command.
     pub fn secrets(&self) -> RunSecrets {
         crate::command_line::secrets::of(&self.invocation)
+    }
+
+    /// Stores the secrets that the `rerun:` lines refer to.
+    pub fn store_rerun_secrets(&self) {
+        let secrets = &self.invocation.rerun_secrets;
+        if let Err(error) = secrets.store(&self.environment.state_root) {
+            output::message(&format!(
+                "warning: cannot store the secrets of `rerun:`: {error}"
+            ));
+        }
     }
 
     /// Returns what the user has accepted, and what they demand.

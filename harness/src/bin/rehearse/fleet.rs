@@ -160,5 +160,8 @@ pub fn command(name: &str, context: &Context, numbers: [(&str, u64); 2]) -> Vec<
 /// Returns the command that repeats a soak.
 pub fn soak_command(seed: u64, invocation: &CommandInvocation) -> String {
     let options = repeat::for_shell(&options_for_workers(invocation), invocation);
-    format!("rehearse soak{options} --seed {seed}")
+    format!(
+        "{} soak{options} --seed {seed}",
+        nomad_harness::host::program()
+    )
 }

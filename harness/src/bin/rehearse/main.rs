@@ -23,7 +23,7 @@ use tracing_subscriber::filter::Targets;
 use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::util::SubscriberInitExt as _;
 
-use command_line::{effect, hints, repeat, settings, tips};
+use command_line::{effect, hints, repeat, settings, stored_secrets, tips};
 use commands::{RehearseCommand, dispatch};
 use context::Context;
 use print::output::{self, OutputFormat};
@@ -79,7 +79,15 @@ fn main() -> ExitCode {
 fn run() -> Result<ExitCode, Failure> {
     let folder = std::env::current_dir().unwrap_or_default();
     let (mut command, settings) = settings::command_line(&folder);
-    let args: Vec<_> = with_two_dashes(std::env::args_os()).collect();
+    let environment = Environment {
+        is_program: true,
+        ..Environment::of_process()
+    };
+    stored_secrets::remove_expired(&environment.state_root);
+    let args = with_two_dashes(std::env::args_os());
+    let args = args.map(|arg| stored_secrets::resolve(arg, &environment.state_root));
+    let args = args.collect::<Result<Vec<_>, _>>()?;
+    nomad_harness::host::set_program(&args[0].to_string_lossy());
     let matches = command
         .try_get_matches_from_mut(&args)
         .unwrap_or_else(|error| tips::with_tips(error, &command, &args).exit());
@@ -94,10 +102,7 @@ fn run() -> Result<ExitCode, Failure> {
     }
     log_libraries();
     let context = Context {
-        environment: Environment {
-            is_program: true,
-            ..Environment::of_process()
-        },
+        environment,
         format: cli.format,
         settings,
         repeat_options: repeat::options(&invocation),
@@ -105,12 +110,18 @@ fn run() -> Result<ExitCode, Failure> {
         invocation,
     };
     let code = execute(cli.command, &context).unwrap_or_else(|failure| {
-        output::failure(&failure);
-        let code = failure.code().into();
-        if let Some(name) = failure.missing_cluster() {
-            output::each_message(&hints::for_missing_cluster(name, &command, &context));
-        }
-        code
+        let code = failure.code();
+        let missing = failure.missing_cluster();
+        let notes = missing.map(|name| hints::for_missing_cluster(name, &command, &context));
+        // A run hides its secrets itself, and knows which values are only names.
+        let is_of_run = matches!(code, Exit::Failed | Exit::Inconclusive);
+        output::failure(&if is_of_run {
+            failure
+        } else {
+            failure.hiding(&context.secrets())
+        });
+        output::each_message(&notes.unwrap_or_default());
+        code.into()
     });
     if code == Exit::WrongInput.into() {
         output::each_message(&hints::notes(&context.invocation, &context.settings));

@@ -9,6 +9,7 @@ use std::sync::mpsc::{self, Receiver};
 use std::time::{Duration, Instant};
 
 use rehearse_nomad::escape;
+use rehearse_nomad::secrets::RunSecrets;
 
 use crate::failure::Failure;
 use crate::job_test::tree_copy::TreeCopy;
@@ -35,6 +36,20 @@ pub struct RenderCommand {
 }
 
 impl RenderCommand {
+    /// Returns the values of its environment, including those that it sets itself, as in `TAG=1.4 envsubst`.
+    pub(super) fn environment(&self) -> Vec<String> {
+        let inherited = std::env::vars_os().filter_map(|(_, value)| value.into_string().ok());
+        let words = shlex::split(&self.text).unwrap_or_default();
+        let assignment = regex::regex!(r"(?s)^\w+=(?<value>.*?);?$");
+        let own = words
+            .iter()
+            .filter_map(|word| Some(assignment.captures(word)?["value"].to_owned()));
+        inherited
+            .chain(self.variables.values().cloned())
+            .chain(own)
+            .collect()
+    }
+
     /// Returns its standard output.
     pub(super) fn run_in(&self, copy: &TreeCopy) -> Result<String, Failure> {
         let directory = copy.find(&self.directory).unwrap_or(copy.root());
@@ -58,6 +73,12 @@ impl RenderCommand {
         if reason.trim().is_empty() && super::printed::split(&printed).is_empty() {
             reason = printed;
         }
+        let mut secrets = RunSecrets::default();
+        self.environment()
+            .iter()
+            .for_each(|value| secrets.add(value));
+        secrets.add_public(&copy.original.to_string_lossy());
+        secrets.hide(&mut reason);
         let lines = reason.lines().filter(|line| !line.trim().is_empty());
         let last_lines = Vec::from_iter(lines.rev().take(SHOWN_LINES));
         let mut problem = format!("`--render` ended with {}", output.status);

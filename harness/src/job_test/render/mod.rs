@@ -1,12 +1,14 @@
 //! `--render`: reads the jobs that the user's command prints, or else those that it leaves in a copy of their files.
 
 mod command;
+mod outside;
 mod printed;
 mod template;
 
 use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 
+use rehearse_hcl::encoding::read_text;
 use rehearse_jobspec::jobspec::Values;
 use rehearse_nomad::escape;
 use rehearse_plan::job_check::{JobSourceText, is_job_file};
@@ -14,6 +16,7 @@ use rehearse_plan::lists::quoted;
 use rehearse_scenario::job::ScenarioJobs;
 
 pub use self::command::RenderCommand;
+use self::outside::RenderedJob;
 use self::template::{JobTemplate, JobTemplates};
 use super::JobsUnderTest;
 use super::tree_copy::TreeCopy;
@@ -36,13 +39,49 @@ pub(crate) struct RenderedTree {
 pub(super) struct Rendering {
     printed: Vec<String>,
     templates: JobTemplates,
+    /// The values of the command's environment.
+    environment: Vec<String>,
 }
 
 impl Rendering {
     pub(super) fn of(command: &RenderCommand, copy: &TreeCopy) -> Result<Self, Failure> {
         let templates = JobTemplates::in_copy(copy);
         let printed = printed::split(&command.run_in(copy)?);
-        Ok(Self { printed, templates })
+        Ok(Self {
+            printed,
+            templates,
+            environment: command.environment(),
+        })
+    }
+
+    /// Notes the values that the command has put into a job of the copy, or into the files that it reads there.
+    pub(super) fn add_secrets(&self, job: &mut UserJob, copy: &TreeCopy) {
+        // Terraform or a pack has made it, and knows its own secrets; or the command has failed.
+        if job.source.values.is_some() || self.environment.is_empty() {
+            return;
+        }
+
+        let templates = job.source.rendered_from.iter();
+        let templates = templates.filter_map(|path| self.templates.at(path));
+        let mut written = String::from_iter(templates.map(|template| template.text.as_str()));
+        let mut rendered = job.source.text.clone();
+        for path in job.file.read_files() {
+            let own = copy.today(path).unwrap_or_else(|| path.clone());
+            written += &format!("\n{}", read_text(&own).unwrap_or_default());
+            rendered += &format!("\n{}", read_text(path).unwrap_or_default());
+        }
+        let compared = RenderedJob {
+            written: &written,
+            rendered: &rendered,
+            parsed: job
+                .file
+                .is_understood()
+                .then(|| job.file.to_json())
+                .flatten(),
+        };
+        let secrets = &mut job.source.secrets;
+        secrets.add_all(&compared.values_from_outside(&self.environment));
+        secrets.add_public(&copy.original.to_string_lossy());
     }
 
     /// Returns the printed jobs, each named after its template. `paths` are those that the user has named.
@@ -63,20 +102,23 @@ impl Rendering {
         jobs
     }
 
+    /// Gives a job that was read in the copy the file that it was made of.
+    pub(super) fn with_its_template(&self, job: JobSourceText) -> JobSourceText {
+        let file = Path::new(&job.name);
+        // A resource of Terraform has no file.
+        if !file.is_file() {
+            return job;
+        }
+        let in_place = self.templates.at(file);
+        let template = in_place.or_else(|| self.templates.most_like(&job.text, |_| ()));
+        with_template(job, template)
+    }
+
     /// Reads the jobs at a path of the copy.
     fn written_jobs(&self, path: &Path, given: &JobInputs) -> Result<Vec<JobSourceText>, Failure> {
         let read = JobSourceText::read_all(path, &given.values, &given.terraform_environment);
-        let mut jobs = Vec::new();
-        for job in read.map_err(Failure::input)? {
-            let file = Path::new(&job.name);
-            let in_place = self.templates.at(file);
-            let template = match in_place {
-                None if file.is_file() => self.templates.most_like(&job.text, |_| ()),
-                _ => in_place,
-            };
-            jobs.push(with_template(job, template));
-        }
-        Ok(jobs)
+        let jobs = read.map_err(Failure::input)?.into_iter();
+        Ok(jobs.map(|job| self.with_its_template(job)).collect())
     }
 
     /// Returns the job files at these paths that none of the jobs comes from.
@@ -112,10 +154,10 @@ impl<'p> NamedPaths<'p> {
 
 fn with_template(job: JobSourceText, template: Option<&JobTemplate>) -> JobSourceText {
     let Some(template) = template else {
-        return job;
+        return job.rendered();
     };
     let lines = template.lines_of(&job.text);
-    job.with_template(&template.path, &lines)
+    job.with_template(&template.path, &template.text, &lines)
 }
 
 impl JobsUnderTest {
@@ -160,7 +202,7 @@ impl JobsUnderTest {
         sources.retain(|source| seen.insert((source.name.clone(), source.text.clone())));
         let jobs = sources
             .into_iter()
-            .map(|source| parse(source, &given.values, &copy))
+            .map(|source| parse(source, &given.values, &rendering, &copy))
             .collect();
         let jobs_under_test = Self {
             files: UserJobFiles { jobs, given },
@@ -194,7 +236,12 @@ fn name_of(path: &Path, copy: &TreeCopy) -> PathBuf {
 }
 
 /// Parses a job of the copy. It reads its files there, and names those of the user.
-fn parse(mut source: JobSourceText, values: &Values, copy: &TreeCopy) -> UserJob {
+fn parse(
+    mut source: JobSourceText,
+    values: &Values,
+    rendering: &Rendering,
+    copy: &TreeCopy,
+) -> UserJob {
     source.text = copy.as_today(&source.text);
     let folders = copy.folders_for(Path::new(&source.name));
     let values = Values {
@@ -202,6 +249,7 @@ fn parse(mut source: JobSourceText, values: &Values, copy: &TreeCopy) -> UserJob
         ..values.clone()
     };
     let mut job = UserJob::of(source, &values, VariableRecipients::SeveralJobs);
+    rendering.add_secrets(&mut job, copy);
     copy.adopt(&mut job, |_| true);
     job.source.rename_files(&|path| name_of(path, copy));
     job

@@ -84,6 +84,13 @@ impl ModuleInstance {
         variables: BTreeMap<String, TerraformVariable>,
         passed: Providers,
     ) -> Self {
+        for (name, variable) in &variables {
+            // The call of a module has its other values, or takes them from other variables.
+            if variable.default || location.depth == 0 {
+                let written = &shared.provenance.written;
+                written.add_value(&format!("var.{name}"), &variable.value);
+            }
+        }
         // Default values were evaluated before there was a record of places, so they are evaluated again.
         let scope = Scope::new(None, &shared.dir).recording(&shared.provenance);
         for (name, declared) in &definition.variables {

@@ -18,6 +18,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use rehearse_hcl::encoding::{self, JSON_BYTES_MAX};
+use rehearse_hcl::provenance::Provenance;
 use rehearse_hcl::source::{Site, Source};
 use rehearse_hcl::value::Value;
 use serde_json::Value as Json;
@@ -89,10 +90,16 @@ pub fn read_text(source: &Arc<Source>) -> Result<TerraformConfiguration, PlanJso
     }
     reader.replace_ids();
     let start = Site::start_of(&path);
+    let variables = variables(&json, &start);
+    let provenance = Provenance::default();
+    for (name, variable) in &variables {
+        let written = &provenance.written;
+        written.add_value(&format!("var.{name}"), &variable.value);
+    }
     Ok(TerraformConfiguration {
         basis,
         workspace: None,
-        variables: variables(&json, &start),
+        variables,
         providers: providers(&json, &start, &reader.resources),
         requirements: requirements(&json, &start),
         outputs: outputs(&json, &start),
@@ -101,7 +108,7 @@ pub fn read_text(source: &Arc<Source>) -> Result<TerraformConfiguration, PlanJso
         sensitive_values: reader.sensitive_values,
         unevaluated: reader.unevaluated,
         sources: vec![Arc::clone(source)],
-        provenance: Arc::default(),
+        provenance: Arc::new(provenance),
         index: crate::index::ResourceIndex::default(),
     })
 }

@@ -117,9 +117,16 @@ fn shared_state(
     folders: &Folders,
     previous_values: EarlyValues,
 ) -> Result<SharedModuleState, ReadError> {
+    let assumptions = assumptions::parse(&inputs.assumptions)?;
+    for (address, attributes) in &assumptions {
+        for (name, value) in attributes {
+            let written = &folders.provenance.written;
+            written.add_value(&format!("{address}.{name}"), value);
+        }
+    }
     Ok(SharedModuleState {
         dir: dir.to_owned(),
-        assumptions: assumptions::parse(&inputs.assumptions)?,
+        assumptions,
         read_files: RefCell::default(),
         invalid_counts: RefCell::default(),
         sensitive_values: RefCell::default(),
@@ -155,7 +162,8 @@ fn evaluate_once(
     let shared = Rc::new(shared_state(dir, inputs, folders, previous_values)?);
     let variables = given.variables.clone();
     let root = ModuleInstance::root(Rc::clone(&shared), Rc::clone(definition), variables);
-    let invalid = variables::check_conditions(definition, &root.scope());
+    let invalid =
+        variables::check_conditions(definition, &root.scope(), &shared.provenance.written);
     // If missing values are allowed, an invalid default value is not an error.
     let (default_errors, invalid): (Vec<_>, Vec<_>) = invalid
         .into_iter()

@@ -11,6 +11,7 @@ use hcl_edit::structure::Block;
 use rehearse_hcl::eval::{EvalError, Scope, eval, fault, text_of};
 use rehearse_hcl::source::{Origin, Site, Source};
 use rehearse_hcl::value::{Unknown, Value, Why};
+use rehearse_hcl::written::WrittenForms;
 use rehearse_hcl::{Type, nearest};
 
 use self::files::{RawValue, automatic_files, read_file};
@@ -355,6 +356,7 @@ fn shorten_type(kind: &str) -> String {
 pub(crate) fn check_conditions(
     definition: &ModuleDefinition,
     scope: &Scope<'_>,
+    written: &WrittenForms,
 ) -> Vec<VariableError> {
     let mut errors = Vec::new();
     for (name, declared) in &definition.variables {
@@ -368,7 +370,7 @@ pub(crate) fn check_conditions(
                     .body
                     .get_attribute("error_message")
                     .and_then(|message| eval(&message.value, origin, scope).ok())
-                    .and_then(|message| message.to_text())
+                    .and_then(|message| written.of_value(&message).to_text())
                     .unwrap_or_else(|| "its condition is not met".to_owned()),
                 Ok(_) => continue,
                 Err(error) => format!("error in its condition: {error}"),

@@ -106,7 +106,7 @@ async fn only_a_job_whose_programs_have_run_passes() {
         &["\"private:stand-in\","],
         &["\"purge:unfinished\","],
         &["\"tls:not-started\","],
-        &["rerun: rehearse job test jobs "],
+        &["rerun: ", "rehearse job test jobs "],
         &["jobs: 1 passed, 0 failed, 3 not tested"],
     ] {
         assert_line(&text, line);
@@ -461,7 +461,10 @@ async fn var_and_var_file_set_the_variables_of_jobs() {
     let (code, text) = job_test(&sandbox, &[&SIMULATED[..], &options].concat()).await;
     assert_eq!(code, 30, "{text}");
     assert_line(&text, &["exited with 42"]);
-    assert_line(&text, &["rerun: ", "SECRET_WORD", "--var writes=300"]);
+    assert_line(
+        &text,
+        &["rerun: ", "word=(secret:WORD:", "--var writes=300"],
+    );
     assert!(!text.contains("OpenSesame"), "{text}");
 
     for (option, error) in [

@@ -53,7 +53,7 @@ async fn scenarios_run_on_the_configuration_and_leave_nothing() {
         assert_eq!(report.agents.len(), 2);
         assert_eq!(server.settings["acl.enabled"], false);
         assert!(report.notes().concat().contains("changed here: client."));
-        assert!(report.again.unwrap().contains("SECRET_LEVEL"));
+        assert!(report.again.unwrap().contains("level=(secret:LEVEL:"));
     }
 }
 

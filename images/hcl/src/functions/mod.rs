@@ -293,9 +293,13 @@ fn apply(
             site,
             unread_file: &unread_file,
         };
-        let result = implementation(&args)?;
+        let result = implementation(&args).map_err(|message| match scope.provenance {
+            Some(known) => known.written.in_message(&args.values, message),
+            None => message,
+        })?;
         args.within_limits(limits::check(&result))?;
         pass_on_places(&args, &result);
+        pass_on_written_forms(&args, &result, &implementation);
         Ok(result)
     };
     let unknowns = unknowns(needs, &values);
@@ -335,6 +339,23 @@ fn pass_on_places(args: &Args<'_>, result: &Value) {
             provenance.add_combined(text, &parts);
         }
         _ => {}
+    }
+}
+
+/// Records how a result reads without the values of variables. A template does that itself, and a file has none.
+fn pass_on_written_forms(
+    args: &Args<'_>,
+    result: &Value,
+    implementation: impl Fn(&Args<'_>) -> Result<Value, String>,
+) {
+    let Some(known) = args.scope.provenance else {
+        return;
+    };
+    if !reads_files(args.name) && args.name != "templatestring" {
+        let call = |values| implementation(&Args { values, ..*args }).ok();
+        known
+            .written
+            .add_result(args.name, &args.values, result, call);
     }
 }
 

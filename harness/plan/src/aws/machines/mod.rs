@@ -22,7 +22,7 @@ use std::sync::Arc;
 use rehearse_hcl::source::Site;
 use rehearse_hcl::value::Cause;
 use rehearse_nomad::spec::{Arch, PLACEHOLDER, PLACEHOLDER_INSTANCE, Role, Subnet};
-use serde::Serialize;
+use serde::{Serialize, Serializer};
 
 use self::image_search::ImageSearch;
 use self::named_images::NamedImages;
@@ -172,8 +172,12 @@ pub struct MachineVolume {
 
 #[derive(Clone, Debug, Serialize)]
 pub struct UserData {
-    /// The text, with `<expression>` for unknown parts; `None` if there is none.
+    /// The text, with `<expression>` for unknown parts; `None` if there is none. JSON has only its size.
+    #[serde(rename = "bytes", serialize_with = "as_size")]
     pub text: Option<String>,
+    /// The text with `${var.NAME}` in place of the value of each variable.
+    #[serde(skip)]
+    pub written: Option<String>,
     /// The text without the comments of scripts, and without what certainly does not run, e.g. after `if false`. All
     /// lines keep their numbers.
     #[serde(skip)]
@@ -198,6 +202,10 @@ pub struct UserData {
     pub unread: Vec<UnreadPart>,
     /// Where it is set.
     pub site: Site,
+}
+
+fn as_size<S: Serializer>(text: &Option<String>, to: S) -> Result<S::Ok, S::Error> {
+    text.as_ref().map(String::len).serialize(to)
 }
 
 impl PlannedMachine {

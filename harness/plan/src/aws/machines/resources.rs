@@ -108,7 +108,11 @@ fn machine(
 ) -> PlannedMachine {
     let grouped = resource.id.kind == "aws_autoscaling_group";
     let definition = MachineDefinition::of(resource, grouped, configuration);
-    let user_data = user_data(&definition, &resource.site);
+    let user_data = user_data(
+        &definition,
+        &resource.site,
+        &configuration.provenance().written,
+    );
     let agent = user_data
         .text
         .as_deref()

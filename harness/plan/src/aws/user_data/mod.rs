@@ -25,6 +25,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use rehearse_hcl::source::Site;
 use rehearse_hcl::value::{Unknown, Value, Why};
+use rehearse_hcl::written::WrittenForms;
 use sha1::Digest as _;
 
 use super::machines::UserData;
@@ -34,8 +35,15 @@ use super::machines::definition::MachineDefinition;
 /// state, to "known after apply" in a plan.
 pub(super) const USER_DATA: &[&str] = &["user_data", "user_data_base64"];
 
+/// How compressed data begins.
+const GZIP: &[u8] = &[0x1f, 0x8b];
+
 /// Returns the user data that a machine gets.
-pub(super) fn user_data(definition: &MachineDefinition<'_>, machine: &Site) -> UserData {
+pub(super) fn user_data(
+    definition: &MachineDefinition<'_>,
+    machine: &Site,
+    forms: &WrittenForms,
+) -> UserData {
     let (value, site) = match (
         definition.first_that_sets(USER_DATA),
         &definition.external_template,
@@ -67,6 +75,7 @@ pub(super) fn user_data(definition: &MachineDefinition<'_>, machine: &Site) -> U
     let is_known = unknown.is_empty();
     let mut data = UserData {
         text: None,
+        written: None,
         run: None,
         sent: None,
         sha1: None,
@@ -80,26 +89,39 @@ pub(super) fn user_data(definition: &MachineDefinition<'_>, machine: &Site) -> U
     let Some(given) = given else {
         return data;
     };
-    // Launch templates and `user_data_base64` require base64. cloud-init decompresses what is in it.
     let bytes = STANDARD.decode(&given).ok();
     let sent = bytes.as_ref().map_or(given.len(), Vec::len);
     let is_plain = bytes.is_none();
-    let (text, is_zipped) = match bytes {
-        Some(bytes) if bytes.starts_with(&[0x1f, 0x8b]) => (super::gunzip(&bytes), true),
-        bytes => (bytes.and_then(|bytes| String::from_utf8(bytes).ok()), false),
-    };
-    let text = text.unwrap_or(given);
+    let is_zipped = bytes.is_some_and(|bytes| bytes.starts_with(GZIP));
+    let text = decoded(&given);
     // Before version 6.0, the provider stores this digest instead of the text.
     if text.len() == 40 && text.chars().all(|c| c.is_ascii_hexdigit()) {
         data.sha1 = (is_known && !is_zipped).then_some(text);
         return data;
     }
+    data.written = Some(
+        forms
+            .of(&given)
+            .map_or_else(|| text.clone(), |form| decoded(&form)),
+    );
     let run = branches::without_dead_branches(&text);
     (data.files, data.unread) = parts::read(&run);
     data.sha1 = (is_known && !is_zipped).then(|| sha1(&text));
     data.is_refused = takes_base64 && is_plain && is_known;
     (data.text, data.run, data.sent) = (Some(text), Some(run), Some(sent));
     data
+}
+
+/// Launch templates and `user_data_base64` require base64. cloud-init decompresses what is in it.
+fn decoded(given: &str) -> String {
+    let text = STANDARD.decode(given).ok().and_then(|bytes| {
+        if bytes.starts_with(GZIP) {
+            super::gunzip(&bytes)
+        } else {
+            String::from_utf8(bytes).ok()
+        }
+    });
+    text.unwrap_or_else(|| given.to_owned())
 }
 
 pub(super) fn sha1(text: &str) -> String {

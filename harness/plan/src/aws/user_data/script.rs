@@ -10,6 +10,7 @@ use serde::Serialize;
 pub struct WrittenFile {
     /// Its path, as written in the script. Variables that are set once to a constant are replaced.
     pub path: String,
+    #[serde(skip)]
     pub content: String,
     /// Line of the script that contains the first line of the content, from 1.
     pub first_line: usize,

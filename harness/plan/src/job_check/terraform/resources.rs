@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use rehearse_hcl::functions::cleaned;
 use rehearse_hcl::source::Site;
 use rehearse_hcl::text;
 use rehearse_hcl::value::{Cause, Value, Why};
@@ -11,6 +12,7 @@ use rehearse_jobspec::jobspec::{Values, placeholder_values};
 use rehearse_terraform::{Resource, TerraformConfiguration, VariableInputs};
 
 use super::unknown_values;
+use crate::aws::secrets_of_variables;
 use crate::job_check::{JobSourceText, SourceError};
 
 impl JobSourceText {
@@ -67,9 +69,12 @@ impl JobSourceText {
             }
         }
         let site = resource.site_of("jobspec");
+        let sites = configuration.provenance().of(text);
+        let lines = sites.as_deref().unwrap_or_default();
         Self {
             values: Some(values),
-            written: Some((site, configuration.provenance().of(text))),
+            written_lines: Some(lines_at(configuration, lines)),
+            written: Some((site, sites)),
             ..Self::of_file(&resource.address, text.to_owned())
         }
     }
@@ -85,6 +90,21 @@ impl JobSourceText {
         values.arguments.append(&mut own.arguments);
         *own = values;
     }
+}
+
+/// Returns the line of the configuration's files at each of these places.
+fn lines_at(configuration: &TerraformConfiguration, sites: &[Option<Site>]) -> Vec<Option<String>> {
+    let mut files: BTreeMap<&Path, Vec<&str>> = BTreeMap::new();
+    let lines = sites.iter().map(|site| {
+        let Site { file, line, .. } = site.as_ref()?;
+        let lines = files.entry(file).or_insert_with(|| {
+            let mut sources = configuration.sources.iter();
+            let source = sources.find(|source| cleaned(&source.path) == cleaned(file));
+            source.map_or_else(Vec::new, |source| source.text.lines().collect())
+        });
+        Some((*lines.get(line.checked_sub(1)?)?).to_owned())
+    });
+    lines.collect()
 }
 
 /// Reads the jobs of the configuration in a folder.
@@ -114,6 +134,7 @@ pub(crate) fn read_jobs(
     }
     let sources = configuration.sources.iter();
     let files: Arc<[PathBuf]> = sources.map(|source| source.path.clone()).collect();
+    let secrets = secrets_of_variables(&configuration);
     let mut jobs = Vec::new();
     for resource in configuration.resources_of_type("nomad_job") {
         let mut job = match JobSourceText::with_unknown_values(&configuration, resource) {
@@ -123,6 +144,7 @@ pub(crate) fn read_jobs(
         };
         job.add_missing_values(values);
         job.rendered_from = Arc::clone(&files);
+        job.secrets = secrets.clone();
         jobs.push(job);
     }
     Ok(jobs)

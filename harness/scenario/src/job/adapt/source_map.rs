@@ -86,6 +86,9 @@ pub struct JobSourceMap {
     /// The places and the lines of each file that `file("...")` reads, by the place of that call.
     #[serde(default)]
     included: BTreeMap<String, Vec<(String, String)>>,
+    /// If the job was rendered: the lines that the user has written, by their places. Only these may be shown.
+    #[serde(default)]
+    pub written: Option<BTreeMap<String, String>>,
 }
 
 impl JobSourceMap {
@@ -225,14 +228,17 @@ impl JobSourceMap {
         }
     }
 
-    /// Returns the lines of the file up to the one at this place.
-    pub(crate) fn up_to(&self, place: &FileLocation) -> Option<Vec<&str>> {
+    /// Returns the line that the user has written at a place.
+    pub(crate) fn line_at(&self, place: &FileLocation) -> Option<&str> {
         let place = place.to_string();
-        let first = self.lines.iter().position(|(at, _)| *at == place)?;
-        let last = self.lines.iter().rposition(|(at, _)| *at == place)?;
-        let lines = self.lines[..=first].iter().map(|(_, text)| text.as_str());
-        // Lines that an expression has made share its place.
-        (first == last).then(|| lines.collect())
+        match &self.written {
+            Some(written) => written.get(&place).map(String::as_str),
+            None => self
+                .lines
+                .iter()
+                .find(|(at, _)| *at == place)
+                .map(|(_, line)| line.as_str()),
+        }
     }
 }
 

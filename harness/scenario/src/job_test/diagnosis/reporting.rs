@@ -100,7 +100,6 @@ pub(crate) fn keep_doubts_of_this_run(
 pub(crate) fn add_lines_of_cause(
     findings: &mut Vec<RunFinding>,
     scenario_jobs: Option<&ScenarioJobs>,
-    may_be_secret: fn(&str, &[&str]) -> bool,
 ) {
     let Some(scenario_jobs) = scenario_jobs else {
         return;
@@ -124,11 +123,8 @@ pub(crate) fn add_lines_of_cause(
     {
         let jobs = scenario_jobs.jobs.iter();
         let mut versions = jobs.flat_map(|job| [&job.first, job.last()]);
-        if let Some(mut above) = versions.find_map(|version| version.lines.outline.up_to(place)) {
-            let line = above.pop().filter(|line| !may_be_secret(line, &above));
-            let mut line = RunFindingKind::Line
-                .with(line.unwrap_or_default().trim())
-                .at(place);
+        if let Some(line) = versions.find_map(|version| version.lines.outline.line_at(place)) {
+            let mut line = RunFindingKind::Line.with(line.trim()).at(place);
             let jobs = cause.jobs().map(str::to_owned);
             line.subjects.extend(jobs.map(RunFindingSubject::Job));
             findings.push(line);

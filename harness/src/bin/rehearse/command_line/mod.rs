@@ -12,4 +12,5 @@ mod reference;
 pub mod repeat;
 pub mod secrets;
 pub mod settings;
+pub mod stored_secrets;
 pub mod tips;

@@ -1,5 +1,5 @@
 //! Builds the command that repeats a run. It contains every option that matters, whether it came from the command
-//! line, the environment or `rehearse.hcl`.
+//! line, the environment or `rehearse.hcl`. Only the secrets of that file stay there.
 
 use nomad_harness::runs::ScenarioRun;
 use rehearse_nomad::escape;
@@ -59,41 +59,46 @@ pub fn for_scenarios(
     }
 }
 
-/// Quotes options for a shell. A secret becomes a variable, which the shell names if it is not set.
+/// Quotes options for a shell, with a [reference](super::stored_secrets) in place of each secret.
 pub fn for_shell(options: &[GivenOption<'_>], invocation: &CommandInvocation) -> String {
     let known = secrets::of(invocation);
+    let options = Vec::from_iter(options.iter().map(|(option, value)| {
+        let text = value.as_deref();
+        let start =
+            text.and_then(|text| secrets::text_before_secret(option, text, invocation, &known));
+        (*option, text, start)
+    }));
+    // A typed option would replace all values of the file.
+    let stays_in_file = |name: &str| {
+        let has_secret = options
+            .iter()
+            .any(|(option, _, start)| *option == name && start.is_some());
+        has_secret && is_read_again(name, invocation)
+    };
+
     let mut line = String::new();
-    for (option, value) in options {
+    for &(option, text, start) in options.iter().filter(|(option, ..)| !stays_in_file(option)) {
         line += &format!(" --{option}");
-        let Some(value) = value else { continue };
-        let word = match secrets::text_before_secret(option, value, invocation, &known) {
-            Some("") => variable(option, &line),
-            Some(name) => escape::shell(name) + &variable(name, &line),
-            None => escape::shell(value),
+        let Some(text) = text else { continue };
+        let word = match start {
+            Some(start) => {
+                let owner = if start.is_empty() { option } else { start };
+                start.to_owned()
+                    + &invocation
+                        .rerun_secrets
+                        .reference(owner, &text[start.len()..])
+            }
+            None => text.to_owned(),
         };
-        line += &format!(" {word}");
+        line += &format!(" {}", escape::shell(&word));
     }
     line
 }
 
-/// Returns `"${SECRET_USER:?}"` for `nomad/jobs/web:user=`. It gets a number if the line has it already.
-fn variable(name: &str, line: &str) -> String {
-    let key = name.trim_end_matches(['=', ':']).rsplit(':').next();
-    let key = key.unwrap_or_default().to_uppercase();
-    let key = key.replace(|letter: char| !letter.is_ascii_alphanumeric(), "_");
-    let mut variable = format!("\"${{SECRET_{key}:?}}\"");
-    let mut number = 1;
-    while line.contains(&variable) {
-        number += 1;
-        variable = format!("\"${{SECRET_{key}_{number}:?}}\"");
-    }
-    variable
-}
-
-/// Splits a value that ends with a [`variable`] into the text before it, and the variable's name.
-pub fn secret_variable(value: &str) -> Option<(&str, &str)> {
-    let (start, name) = value.strip_suffix(":?}")?.rsplit_once("${")?;
-    name.starts_with("SECRET_").then_some((start, name))
+/// Returns whether the repeating command finds an option in `rehearse.hcl`. A soak is repeated by `run`, and
+/// `soak --shrink` takes the settings of the agents from the line alone.
+fn is_read_again(option: &str, invocation: &CommandInvocation) -> bool {
+    invocation.is_from_file(option) && invocation.name != "soak" && option != "set"
 }
 
 #[cfg(test)]
@@ -103,6 +108,14 @@ mod tests {
     use rehearse_scenario::step::{PutVariable, Step};
 
     use super::*;
+
+    /// Returns the options to repeat, without the random part of their references.
+    fn options(invocation: &CommandInvocation) -> String {
+        let line = super::options(invocation);
+        regex::regex!(r":[0-9a-f]{8}\)")
+            .replace_all(&line, ")")
+            .into_owned()
+    }
 
     #[test]
     fn a_secret_of_an_option_is_not_repeated_and_is_hidden_elsewhere() {
@@ -117,7 +130,7 @@ mod tests {
             "--nomad-var=a:url=postgres://app:OpenSesame42@db/shop",
             "--consul-key=a=OpenSesame42",
             "--request-header=X-Shop: OpenSesame42",
-            "--var=db_pass=OpenSesame42",
+            "--request=http://web/orders?any=OpenSesame42",
             "--releases=https://me:OpenSesame42@mirror.test",
             "--request-header=Authorization: Bearer OpenSesame42",
         ] {
@@ -152,7 +165,7 @@ mod tests {
         let scenario = Scenario::new("a", "").then(step);
         assert_eq!(
             options(&invocation.with_scenarios([&scenario])),
-            r#" --var word="${SECRET_WORD:?}""#
+            " --var 'word=(secret:WORD)'"
         );
     }
 
@@ -189,7 +202,7 @@ mod tests {
         let secrets = "run --job j --job-var n=1 --nomad-var a:user=x --nomad-var b:user=y --request u --request-header Cookie:x --request-header Host:h";
         assert_eq!(
             of(&secrets.split(' ').collect::<Vec<_>>()),
-            r#" --job j --job-var n=1 --nomad-var a:user="${SECRET_USER:?}" --nomad-var b:user="${SECRET_USER_2:?}" --request u --request-header Cookie:"${SECRET_COOKIE:?}" --request-header Host:h"#
+            " --job j --job-var n=1 --nomad-var 'a:user=(secret:USER)' --nomad-var 'b:user=(secret:USER_2)' --request u --request-header 'Cookie:(secret:COOKIE)' --request-header Host:h"
         );
         assert_eq!(
             of(&["soak", "--for", "1m", "--cluster", "mine"]),

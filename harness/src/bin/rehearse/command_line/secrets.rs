@@ -1,22 +1,18 @@
 //! Decides which values of options are secret.
 
-use std::path::Path;
-
-use nomad_harness::from::values::secret_variables;
 use nomad_harness::runs::ScenarioSelection;
-use nomad_harness::secrets::{add_from_file, add_header, is_public_header};
-use rehearse_hcl::encoding::read_text;
-use rehearse_nomad::secrets::{MASK, RunSecrets, is_secret_name, password_in};
+use nomad_harness::secrets::{add_header, is_public_header};
+use rehearse_nomad::secrets::{MASK, RunSecrets, with_hosts_only};
+use rehearse_nomad::setting::SettingPath;
 
 use super::effect::{CommandInvocation, is_in};
 use super::repeat::changed_options;
 use super::settings::PresetOption;
 
-/// Returns the values that reports must not contain. Names and paths stay, so that the run can be repeated.
+/// Returns the values that reports must not contain. Names and paths stay, so that the run can be repeated. The values
+/// of Terraform's variables come from its configuration.
 pub fn of(invocation: &CommandInvocation) -> RunSecrets {
-    let configuration = invocation.chosen_configuration();
-    let sensitive = configuration.map(secret_variables).unwrap_or_default();
-    let mut secrets = RunSecrets::default();
+    let mut secrets = invocation.job_secrets.clone();
     // A `--var` may have given its value to a step.
     for scenario in &invocation.scenarios {
         secrets.add_all(&scenario.secrets());
@@ -31,12 +27,8 @@ pub fn of(invocation: &CommandInvocation) -> RunSecrets {
     }
     for (option, text) in changed_options(invocation) {
         let text = text.unwrap_or_default();
-        let (name, value) = text.split_once('=').unwrap_or_default();
         secrets.add_public(option);
-        match meaning(option, name, invocation) {
-            "var" if sensitive.iter().any(|known| known == name) => secrets.add(value),
-            option => add_option(&mut secrets, option, &text),
-        }
+        add_option(&mut secrets, meaning(option, &text, invocation), &text);
     }
     secrets
 }
@@ -48,24 +40,20 @@ fn add_option(secrets: &mut RunSecrets, option: &str, text: &str) {
         option,
     ) {
         secrets.add_public(text);
-    } else if is_in("vault-secret nomad-var consul-key job-var", option) {
-        secrets.add_public(name);
     }
     match option {
-        "vault-secret" | "nomad-var" | "consul-key" | "job-var" => secrets.add(value),
-        "request-header" => add_header(secrets, text),
-        // The other values of these become the agents' settings, which `compare` must see.
-        "var" | "assume" | "set" if is_secret_name(name) => secrets.add(value),
-        // The command itself reports a file that cannot be read. A pipe can be read only once.
-        "var-file" if Path::new(text).is_file() => {
-            add_from_file(secrets, &read_text(text.as_ref()).unwrap_or_default());
+        "vault-secret" | "nomad-var" | "consul-key" | "job-var" => {
+            secrets.add_public(name);
+            secrets.add(value);
         }
-        _ => secrets.add(password_in(text).unwrap_or_default()),
+        "request-header" => add_header(secrets, text),
+        "set" => secrets.add_setting(name, value),
+        "releases" | "program" => secrets.add_whole_urls_in(text),
+        _ => secrets.add_urls_in(text),
     }
 }
 
-/// Replaces the secrets in the values of `rehearse.hcl` and the environment. These are the values that a `rerun:` line
-/// leaves out.
+/// Replaces the secrets in the values of `rehearse.hcl` and the environment. Of a URL, only the host is left.
 pub fn hide_in_presets(presets: &mut [PresetOption]) {
     let mut known = RunSecrets::default();
     for preset in presets.iter() {
@@ -77,17 +65,13 @@ pub fn hide_in_presets(presets: &mut [PresetOption]) {
     for preset in presets {
         // Without a command line, any `--var` may be one of Terraform or of a job.
         let option = match preset.option.as_str() {
-            "var" => "job-var",
+            "var" | "old-var" | "with-var" => "job-var",
             option => option,
         };
         for text in &mut preset.values {
-            *text = match (start_before_secret(option, text, &known), password_in(text)) {
-                (None, _) => continue,
-                // The rest of a URL shows which server it is.
-                (Some(""), Some(password)) => {
-                    known.hidden(&text.replace(&format!(":{password}@"), &format!(":{MASK}@")))
-                }
-                (Some(start), _) => format!("{start}{MASK}"),
+            *text = match start_before_secret(option, text) {
+                Some(start) => format!("{start}{MASK}"),
+                None => known.hidden(&with_hosts_only(text)),
             };
         }
     }
@@ -100,34 +84,50 @@ pub fn text_before_secret<'t>(
     invocation: &CommandInvocation,
     known: &RunSecrets,
 ) -> Option<&'t str> {
-    let (name, _) = text.split_once('=').unwrap_or_default();
-    let option = match meaning(option, name, invocation) {
+    let option = match meaning(option, text, invocation) {
         // Terraform's values are treated like those of jobs.
         "var" if invocation.chosen_configuration().is_some() => "job-var",
         option => option,
     };
-    start_before_secret(option, text, known)
+    let start = start_before_secret(option, text).filter(|start| {
+        // Reports show the image of a task anyway.
+        option != "job-var" || !known.is_name(&text[start.len()..])
+    });
+    start.or_else(|| {
+        let name = text
+            .split_inclusive('=')
+            .next()
+            .filter(|_| is_in("var set", option));
+        let name = name.filter(|name| !known.are_in(name));
+        known.are_in(text).then(|| name.unwrap_or_default())
+    })
 }
 
-fn start_before_secret<'t>(option: &str, text: &'t str, known: &RunSecrets) -> Option<&'t str> {
+/// Returns the start of an option's value, if the option itself makes the rest a secret.
+fn start_before_secret<'t>(option: &str, text: &'t str) -> Option<&'t str> {
+    if option == "render" {
+        return Some("");
+    }
+
     let separator = if option == "request-header" { ':' } else { '=' };
     let (name, value) = text.split_once(separator).unwrap_or(("", text));
     let is_count_or_switch = value.parse::<u8>().is_ok() || value.parse::<bool>().is_ok();
-    let is_harmless = is_count_or_switch && !is_secret_name(name);
-    let has_password = password_in(text).is_some();
     let is_secret = match option {
         "vault-secret" | "nomad-var" => true,
-        "consul-key" | "job-var" | "assume" => !is_harmless,
-        "var" | "set" => is_secret_name(name) || has_password || known.are_in(value),
+        "consul-key" | "job-var" | "assume" => !is_count_or_switch,
+        "set" => {
+            let setting = SettingPath::parse(name);
+            setting.is_secret() || setting.is_free_form() && !is_count_or_switch
+        }
         "request-header" => !is_public_header(name),
-        "check" | "render" | "request" | "request-expect" if known.are_in(text) => return Some(""),
-        _ => return has_password.then_some(""),
+        _ => false,
     };
     (is_secret && !value.is_empty()).then(|| &text[..text.len() - value.len()])
 }
 
 /// For `job test`, a `--var` that no scenario declares is a `--job-var`.
-fn meaning<'o>(option: &'o str, name: &str, invocation: &CommandInvocation) -> &'o str {
+fn meaning<'o>(option: &'o str, text: &str, invocation: &CommandInvocation) -> &'o str {
+    let (name, _) = text.split_once('=').unwrap_or_default();
     if option == "old-var"
         || option == "var"
             && invocation.name == "job test"

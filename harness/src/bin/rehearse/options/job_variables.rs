@@ -11,7 +11,7 @@ use rehearse_jobspec::jobspec::Values;
 use rehearse_scenario::accept::Acceptance;
 use rehearse_scenario::job::adapt::NomadVariables;
 
-use crate::options::values::pairs;
+use crate::options::values::{NOT_A_PAIR, pairs};
 
 /// Options that set the variables of a job.
 #[derive(clap::Args)]
@@ -36,9 +36,7 @@ impl JobVariableArgs {
 pub fn values(vars: &[String], var_files: &[PathBuf]) -> Result<Values, Failure> {
     let arguments = vars.iter().map(|text| match text.split_once('=') {
         Some((name, value)) => Ok((name.trim().to_owned(), value.to_owned())),
-        None => Err(Failure::input(format!(
-            "`{text}` is not of the form `NAME=VALUE`"
-        ))),
+        None => Err(Failure::input(NOT_A_PAIR)),
     });
     read_values(arguments.collect::<Result<_, _>>()?, var_files)
 }

@@ -312,9 +312,8 @@ fn render_command(
     let mut directory = Path::new(".");
     if !context.invocation.is_typed("render") {
         if !context.invocation.has("allow-commands") {
-            let problem =
-                format!("the setting `render` would run a command on this machine: {text}");
-            return Err(Failure::input_line(&problem).hint("--allow-commands    # if you trust it"));
+            let problem = "the setting `render` would run a command on this machine";
+            return Err(Failure::input(problem).hint("--allow-commands    # if you trust it"));
         }
         let current = std::env::current_dir().unwrap_or_default();
         let of_file = context.settings.file.as_deref().and_then(Path::parent);

@@ -84,10 +84,11 @@ struct VariableFileArgs {
     var_files: Vec<VariableOption>,
 }
 
+/// The text is not repeated: it may be the secret alone.
+pub const NOT_A_PAIR: &str = "an option that takes `NAME=VALUE` has a text without `=`";
+
 pub fn variable(text: &str) -> Result<VariableOption, String> {
-    let (name, value) = text
-        .split_once('=')
-        .ok_or_else(|| format!("`{text}` is not of the form `NAME=VALUE`"))?;
+    let (name, value) = text.split_once('=').ok_or(NOT_A_PAIR)?;
     Ok(VariableOption::Var(name.to_owned(), value.to_owned()))
 }
 
@@ -142,9 +143,7 @@ pub fn pairs(texts: &[String]) -> Result<Vec<(String, String)>, Failure> {
             None => text.find('='),
         };
         let Some(equals) = equals else {
-            return Err(Failure::input(format!(
-                "`{text}` is not of the form `NAME=VALUE`"
-            )));
+            return Err(Failure::input(NOT_A_PAIR));
         };
         pairs.push((text[..equals].to_owned(), text[equals + 1..].to_owned()));
     }

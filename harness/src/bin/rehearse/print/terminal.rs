@@ -272,6 +272,10 @@ pub fn finish(
     context: &Context,
 ) -> Result<ExitCode, Failure> {
     let summary = reporter.finish(&outcome);
+    let mut reports = summary.reports.iter();
+    if reports.any(|report| report.verdict > Verdict::Skipped && report.again.is_some()) {
+        context.store_rerun_secrets();
+    }
     print_summary(&summary, context.format);
     match outcome {
         // A file that is refused has decided its job. The error only adds the lines of the file.

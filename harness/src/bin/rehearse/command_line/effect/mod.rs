@@ -7,14 +7,18 @@ mod tests;
 
 use std::ffi::OsStr;
 use std::path::Path;
+use std::sync::Arc;
 
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Command, CommandFactory as _};
 use nomad_harness::failure::Failure;
+use nomad_harness::job_test::{JobsUnderTest, add_job_secrets};
 use nomad_harness::runs;
+use rehearse_nomad::secrets::RunSecrets;
 use rehearse_scenario::scenario::Scenario;
 
 use self::table::RULES;
+use super::stored_secrets::RerunSecrets;
 
 /// A situation in which options have no effect.
 struct Rule {
@@ -59,6 +63,10 @@ pub struct CommandInvocation {
     pub matches: ArgMatches,
     /// Empty until `run` has read them.
     pub scenarios: Vec<Scenario>,
+    /// Empty until the jobs are read.
+    pub job_secrets: RunSecrets,
+    /// All copies share them.
+    pub rerun_secrets: Arc<RerunSecrets>,
 }
 
 impl CommandInvocation {
@@ -79,12 +87,21 @@ impl CommandInvocation {
             args,
             matches: matches.clone(),
             scenarios: Vec::new(),
+            job_secrets: RunSecrets::default(),
+            rerun_secrets: Arc::default(),
         }
     }
 
     pub fn with_scenarios<'s>(&self, scenarios: impl IntoIterator<Item = &'s Scenario>) -> Self {
         Self {
             scenarios: scenarios.into_iter().cloned().collect(),
+            ..self.clone()
+        }
+    }
+
+    pub fn with_jobs(&self, jobs: Option<&JobsUnderTest>) -> Self {
+        Self {
+            job_secrets: add_job_secrets(RunSecrets::default(), jobs),
             ..self.clone()
         }
     }
@@ -177,6 +194,12 @@ impl CommandInvocation {
     pub fn is_typed(&self, option: &str) -> bool {
         self.id(option).and_then(|id| self.matches.value_source(id))
             == Some(ValueSource::CommandLine)
+    }
+
+    /// Returns whether the value of an option, if it is not the built-in default, comes from `rehearse.hcl`.
+    pub fn is_from_file(&self, option: &str) -> bool {
+        self.id(option).and_then(|id| self.matches.value_source(id))
+            == Some(ValueSource::DefaultValue)
     }
 
     fn value(&self, option: &str) -> Option<&OsStr> {

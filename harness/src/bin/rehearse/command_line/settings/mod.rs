@@ -13,6 +13,7 @@ use std::path::{Path, PathBuf};
 
 use clap::builder::FalseyValueParser;
 use clap::{Arg, ArgAction, Command, CommandFactory as _, Parser as _};
+use nomad_harness::excerpt::without_values;
 use nomad_harness::failure::Failure;
 use nomad_harness::job_test::SupportingJobBlock;
 use nomad_harness::settings::{
@@ -86,7 +87,10 @@ pub fn command_line(folder: &Path) -> (Command, Result<ProjectSettings, Failure>
         Some((path, text)) => {
             let file = path.display().to_string();
             let mut content = settings::read_with_positions(&file, &text, &command, &refused)
-                .map_err(|problems| Failure::of_problems(&problems, |_| Some(&text)))?;
+                .map_err(|problems| {
+                    let names = without_values(&text);
+                    Failure::of_problems(&problems, |_| Some(&names))
+                })?;
             for block in &mut content.supporting_jobs {
                 block.file = paths::directory_of(&path, folder).join(&block.file);
             }

@@ -117,7 +117,11 @@ pub async fn run(args: &JobCheckArgs, context: &Context) -> Result<ExitCode, Fai
     for ((job, outcome), flaws) in jobs.iter().zip(&mut checked).zip(flaws(&jobs)) {
         use_verdict_of_nomad(job, outcome);
         let lines = findings(outcome, &job.source) + &add_flaws(outcome, flaws);
-        shown.push(lines + &result(outcome));
+        let secrets = job.secrets();
+        for finding in &mut outcome.findings {
+            secrets.hide(&mut finding.message);
+        }
+        shown.push(secrets.hidden(&lines) + &result(outcome));
         outcome.findings.iter().for_each(annotate);
     }
     match context.format {
@@ -302,9 +306,7 @@ fn findings(checked: &mut CheckedJobFile, job: &JobSourceText) -> String {
                 && finding.about != JobFindingSubject::Variable
         });
         job.relocate(finding);
-        // The number of the line would be another one.
-        let place = before.filter(|place| finding.place.is_some_and(|now| now.line == place.line));
-        let excerpt = place.and_then(|place| excerpts.of_text(&job.text, place.line, place.column));
+        let excerpt = before.and_then(|place| excerpts.of_job(job, place.line, place.column));
         [Some(escape::line(&finding.to_string())), excerpt]
     });
     lines.flatten().map(|line| line + "\n").collect()

@@ -140,7 +140,7 @@ pub async fn run(args: JobTestArgs, context: &Context) -> Result<ExitCode, Failu
             interrupt: signals::interrupt(),
             ..RunRequest::default()
         },
-        repeat_options: Some(&|_| repeated_arguments(context)),
+        repeat_options: Some(&|_| repeated_arguments(context, &watched)),
         watched: Some(&watched),
         cluster_count: args.jobs.into(),
         ..RunOptions::new(&context.host(), &clusters, &reporter)
@@ -159,10 +159,10 @@ fn cluster_request(args: &JobTestArgs, watched: &JobsUnderTest) -> Result<Cluste
     Ok(request)
 }
 
-fn repeated_arguments(context: &Context) -> String {
+fn repeated_arguments(context: &Context, watched: &JobsUnderTest) -> String {
     let mut line = String::new();
     for path in context.invocation.values("job_files") {
         line += &format!(" {}", escape::shell(&path.to_string_lossy()));
     }
-    line + &repeat::options(&context.invocation)
+    line + &repeat::options(&context.invocation.with_jobs(Some(watched)))
 }

@@ -108,6 +108,11 @@ pub fn run(args: &LintArgs, context: &Context) -> Result<ExitCode, Failure> {
         }
     }
 
+    let secrets = cluster.secrets_for_output(&configuration);
+    for finding in &mut findings {
+        secrets.hide(&mut finding.message);
+    }
+
     let of_findings = findings.iter().map(|finding| args.fail_on.verdict(finding));
     let verdict = Verdict::combine(of_findings.chain([of_checks]));
     match context.format {

@@ -11,8 +11,7 @@ use nomad_harness::from::values::read_terraform_output;
 use rehearse_first_boot::BootOptions;
 use rehearse_hcl::duration;
 use rehearse_nomad::exit::Exit;
-use rehearse_nomad::secrets::{MASK, RunSecrets};
-use rehearse_plan::aws::AwsCluster;
+use rehearse_plan::aws::{AwsCluster, secrets_of_variables};
 use rehearse_plan::lint::{self, LintSeverity};
 use rehearse_plan::lists::quoted;
 use rehearse_terraform::TerraformConfiguration;
@@ -32,7 +31,8 @@ pub struct PlanArgs {
     /// Also list each attribute that AWS chooses.
     #[arg(long, short)]
     verbose: bool,
-    /// Print only the user data of this machine, named by name or address.
+    /// Print only the user data of this machine, named by name or address. It has `${var.NAME}` in place of the value
+    /// of a variable.
     #[arg(long, value_name = "MACHINE")]
     user_data: Option<String>,
     /// Compare with the JSON of a Terraform plan, state or test. Exit code 40 if machines or user
@@ -73,23 +73,23 @@ pub async fn run(args: &PlanArgs, context: &Context) -> Result<ExitCode, Failure
             .name_images(&named, &source.dir)
             .map_err(Failure::input)?;
         values.prepare_user_data(&source.dir, &mut cluster)?;
-        cluster.secrets = secrets_of(&configuration, &cluster, context);
+        let secrets = cluster.secrets_for_output(&configuration);
         let bench = context.workbench().await?;
         let options = BootOptions {
             limit: args.timeout,
             again: !args.once,
             ..bench.prepare(container.as_deref()).await?
         };
-        return user_data::run(&cluster, &source.dir, &bench, &options, context).await;
+        return user_data::run(&cluster, &secrets, &source.dir, &bench, &options, context).await;
     }
     let (configuration, mut cluster) = args.source.read(false)?;
     report_version(&configuration, &cluster);
-    cluster.secrets = secrets_of(&configuration, &cluster, context);
+    if let Some(wanted) = &args.user_data {
+        return print_user_data(&cluster, &configuration, wanted);
+    }
+    cluster.secrets = cluster.secrets_for_output(&configuration);
     if let Some(other) = &args.against {
         return against(&cluster, other, context.format);
-    }
-    if let Some(wanted) = &args.user_data {
-        return print_user_data(&cluster, wanted);
     }
     match context.format {
         OutputFormat::Json => output::json_without(&cluster.secrets, &cluster),
@@ -99,17 +99,6 @@ pub async fn run(args: &PlanArgs, context: &Context) -> Result<ExitCode, Failure
         }
     }
     Ok(ExitCode::SUCCESS)
-}
-
-/// Returns the secrets of the configuration and of the options.
-fn secrets_of(
-    configuration: &TerraformConfiguration,
-    cluster: &AwsCluster,
-    context: &Context,
-) -> RunSecrets {
-    let mut secrets = cluster.secrets_for_output(configuration);
-    secrets.add_all(&context.secrets());
-    secrets
 }
 
 /// Says if the installed version of Nomad is unknown, or does not read the settings that are shown.
@@ -155,7 +144,11 @@ fn against(cluster: &AwsCluster, other: &Path, format: OutputFormat) -> Result<E
     Ok(output::exit_if(differs, Exit::Findings))
 }
 
-fn print_user_data(cluster: &AwsCluster, wanted: &str) -> Result<ExitCode, Failure> {
+fn print_user_data(
+    cluster: &AwsCluster,
+    configuration: &TerraformConfiguration,
+    wanted: &str,
+) -> Result<ExitCode, Failure> {
     let machine = cluster.machines.iter().find(|machine| {
         machine.name.known().map_or("", String::as_str) == wanted || machine.address == wanted
     });
@@ -168,13 +161,10 @@ fn print_user_data(cluster: &AwsCluster, wanted: &str) -> Result<ExitCode, Failu
             "no machine `{wanted}` (expected one of {names})"
         )));
     };
-    match &machine.user_data.text {
+    match &machine.user_data.written {
         Some(text) => {
-            let shown = cluster.secrets.hidden(text);
-            if shown != *text {
-                output::message(&format!("note: secrets are shown as `{MASK}`"));
-            }
-            output::document(&shown);
+            // A value may also have come through a resource, or with the output of Terraform.
+            output::document(&secrets_of_variables(configuration).hidden(text));
             Ok(ExitCode::SUCCESS)
         }
         None => Err(Failure::input(format!(

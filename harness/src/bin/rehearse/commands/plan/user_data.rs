@@ -8,6 +8,7 @@ use nomad_harness::from::user_data::UserDataHost;
 use rehearse_first_boot::machines::boot_machines;
 use rehearse_first_boot::{self, BootOptions, BootedMachine};
 use rehearse_nomad::exit::Exit;
+use rehearse_nomad::secrets::RunSecrets;
 use rehearse_plan::aws::AwsCluster;
 
 use crate::context::Context;
@@ -16,12 +17,12 @@ use crate::print::output::{self, OutputFormat};
 /// Runs the user data of every machine of the configuration in `dir`, and prints the results.
 pub async fn run(
     cluster: &AwsCluster,
+    secrets: &RunSecrets,
     dir: &Path,
     bench: &UserDataHost<'_>,
     options: &BootOptions,
     context: &Context,
 ) -> Result<ExitCode, Failure> {
-    let secrets = &cluster.secrets;
     let runs = boot_machines(
         cluster,
         dir,

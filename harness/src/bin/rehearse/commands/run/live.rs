@@ -38,7 +38,11 @@ pub(super) async fn run(
     let is_app = watched.is_some_and(|jobs| jobs.mode.is_app());
     let request = LiveRunRequest {
         each_run: args.each_run(),
-        repeat_options: &repeat::for_scenarios(&context.invocation, &runs, is_app),
+        repeat_options: &repeat::for_scenarios(
+            &context.invocation.with_jobs(watched),
+            &runs,
+            is_app,
+        ),
         watched,
         replaceable: &args.replace_job,
         has_names: !args.which.is_all(),

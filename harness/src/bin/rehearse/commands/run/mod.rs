@@ -470,7 +470,7 @@ async fn run_here(
             ..args.each_run()
         },
         repeat_options: Some(&repeat::for_scenarios(
-            &context.invocation,
+            &context.invocation.with_jobs(jobs_under_test),
             &runs,
             mode.is_app(),
         )),

@@ -11,6 +11,7 @@ use rehearse_scenario::report::Report;
 
 use crate::command_line::effect::{CommandInvocation, is_in};
 use crate::command_line::repeat;
+use crate::command_line::stored_secrets::SecretReference;
 use crate::options::cluster::ClusterArgs;
 use crate::options::engines;
 
@@ -31,14 +32,14 @@ pub struct SameCluster {
     pub warnings: Vec<String>,
 }
 
-/// Combines the options of a failed run with those of the command. `variable` reads the environment.
+/// Combines the options of a failed run with those of the command. `secret` finds the value of a reference.
 pub fn options(
     failed: &Report,
     given: &CommandInvocation,
-    variable: &dyn Fn(&str) -> Option<String>,
+    secret: &dyn Fn(&SecretReference<'_>) -> Option<String>,
 ) -> SameCluster {
     let mut warnings = Vec::new();
-    let combined = recorded(failed, variable, &mut warnings)
+    let combined = recorded(failed, secret, &mut warnings)
         .and_then(|recorded| to_invocation(&combine(recorded, failed, given, &mut warnings)));
     let invocation = combined.unwrap_or_else(|failure| {
         warnings = vec![format!(
@@ -56,7 +57,7 @@ pub fn options(
 /// Returns the options in the command that repeats the run.
 fn recorded(
     failed: &Report,
-    variable: &dyn Fn(&str) -> Option<String>,
+    secret: &dyn Fn(&SecretReference<'_>) -> Option<String>,
     warnings: &mut Vec<String>,
 ) -> Result<Options, Failure> {
     let Some(words) = failed.again.as_deref().and_then(shlex::split) else {
@@ -73,16 +74,18 @@ fn recorded(
     for (option, values) in &mut options {
         values.retain_mut(|value| {
             let Some(text) = value else { return true };
-            let Some((start, name)) = repeat::secret_variable(text) else {
+            let Some(reference) = SecretReference::in_report(text) else {
                 return true;
             };
-            let Some(secret) = variable(name) else {
+            let Some(whole) = secret(&reference) else {
                 warnings.push(format!(
-                    "left out `--{option} {start}...`, whose value is secret: set the variable {name}"
+                    "left out `--{option} {}...`, whose value is secret: set the variable {}",
+                    reference.start,
+                    reference.variable()
                 ));
                 return false;
             };
-            *text = format!("{start}{secret}");
+            *text = whole;
             true
         });
     }
@@ -243,7 +246,9 @@ mod tests {
         let matches = command.try_get_matches_from(line.split_whitespace());
         let given = CommandInvocation::new(&matches.unwrap());
         let variable = |name: &str| (name == "SECRET_A_TOKEN").then(|| "OpenSesame42".to_owned());
-        let same = options(&failed, &given, &variable);
+        let same = options(&failed, &given, &|secret| {
+            secret.resolve("/".as_ref(), &variable)
+        });
         let mut words = Vec::new();
         for (option, value) in repeat::changed_options(&same.invocation) {
             if option != "shrink" {

@@ -80,7 +80,11 @@ pub async fn run(
 
 /// Returns the context of a command that has the options of the failed run, and prints them.
 fn with_options_of(failed: &Report, context: &Context) -> Context {
-    let same = same_cluster::options(failed, &context.invocation, &context::variable);
+    let root = &context.environment.state_root;
+    let mut same = same_cluster::options(failed, &context.invocation, &|secret| {
+        secret.resolve(root, &context::variable)
+    });
+    same.invocation.rerun_secrets = context.invocation.rerun_secrets.clone();
     for warning in &same.warnings {
         output::message(&format!("warning: {warning}"));
     }
@@ -165,6 +169,7 @@ fn save_small(trials: &Trials<'_>, kept: &[usize]) -> Result<(), Failure> {
     );
     let options = repeat::options(&context.invocation.with_scenarios(shrunk.iter()));
     let command = repeat_command(&small.display().to_string(), trials.source.seed, &options);
+    context.store_rerun_secrets();
     let (left, all) = (kept.len(), steps.count());
     match context.format {
         OutputFormat::Json => output::json(&serde_json::json!({
