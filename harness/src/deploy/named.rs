@@ -15,7 +15,7 @@ use crate::failure::Failure;
 pub async fn all_jobs(servers: &AgentDirectory) -> Result<BTreeSet<JobName>, ApiError> {
     let list = |api: Api| async move {
         api.in_namespace("*")
-            .get_pages("jobs", &Query::default())
+            .get_list("jobs", &Query::default())
             .await
     };
     let jobs: Vec<Value> = servers.ask_leader(list).await?;

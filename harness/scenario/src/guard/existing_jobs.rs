@@ -102,7 +102,7 @@ async fn list<T: DeserializeOwned>(
     path: &str,
     query: Query,
 ) -> Result<Vec<T>, ApiError> {
-    api.get_pages(path, &query.param("namespace", "*")).await
+    api.get_list(path, &query.param("namespace", "*")).await
 }
 
 impl ExistingJobs {

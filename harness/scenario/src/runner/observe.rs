@@ -116,7 +116,7 @@ impl Sampler {
         loop {
             let read = |api: Api| async move {
                 let query = Query::default();
-                api.get_pages::<Deployment>("deployments", &query).await
+                api.get_list::<Deployment>("deployments", &query).await
             };
             // No deployment changes without a leader, and a follower may be behind.
             if let Ok(MaybeStale::Consistent(mut all)) =

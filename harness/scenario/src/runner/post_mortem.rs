@@ -67,7 +67,7 @@ pub(super) async fn obstacle(scenario: &Scenario, context: &StepContext<'_>) -> 
     }
     let read = |api: Api| async move {
         let allocations = api
-            .get_pages::<AllocStub>("allocations", &Query::default())
+            .get_list::<AllocStub>("allocations", &Query::default())
             .await?;
         if needs_cgroups && let Some(client) = failing_without_cgroups(&api, &allocations).await? {
             return Ok(Some(format!(
@@ -112,7 +112,7 @@ async fn oom_score_obstacle(context: &StepContext<'_>, version: &Version) -> Opt
 /// Returns whether the driver `raw_exec` has failed to start a task.
 async fn has_failed_raw_exec(api: Api) -> Result<bool, ApiError> {
     let all = Query::default();
-    for alloc in api.get_pages::<AllocStub>("allocations", &all).await? {
+    for alloc in api.get_list::<AllocStub>("allocations", &all).await? {
         for (task, state) in &alloc.task_states {
             if !state
                 .events

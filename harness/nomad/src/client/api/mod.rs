@@ -40,8 +40,6 @@ pub const DEFAULT_NAMESPACE: &str = "default";
 /// Default timeout for a call. Nomad itself holds a call for up to 5 s while there is no leader
 /// (`RPCHoldTimeout`), and answers at the latest shortly after that.
 const CALL_TIMEOUT: Duration = Duration::from_secs(10);
-/// How many items a page of a list has.
-const PAGE_SIZE: usize = 2000;
 /// Additional timeout for untyped blocking queries. No query here waits longer.
 const BLOCKING_TIMEOUT: Duration = Duration::from_secs(40);
 
@@ -329,39 +327,24 @@ impl Api {
         query: &Query,
     ) -> Result<Reply<T>, ApiError> {
         let (call, reply) = self.send(Method::GET, path, query, None, &[]).await?;
-        self.decode_with_names(path, &call, reply)
-    }
-
-    /// Reads a list in pages, so that no request takes long. It is no snapshot: an item may change between two pages.
-    pub async fn get_pages<T: DeserializeOwned>(
-        &self,
-        path: &str,
-        query: &Query,
-    ) -> Result<Vec<T>, ApiError> {
-        let first = query.clone().param("per_page", PAGE_SIZE.to_string());
-        let (mut items, mut next) = (Vec::new(), Some(first.clone()));
-        while let Some(query) = next {
-            let (call, reply, token) = self
-                .send_for_page(Method::GET, path, &query, None, &[])
-                .await?;
-            let page = self.decode_with_names::<Option<Vec<T>>>(path, &call, reply)?;
-            items.extend(page.value.unwrap_or_default());
-            next = token.map(|token| first.clone().param("next_token", token));
-        }
-        Ok(items)
-    }
-
-    fn decode_with_names<T: DeserializeOwned>(
-        &self,
-        path: &str,
-        call: &Call,
-        reply: Reply<Vec<u8>>,
-    ) -> Result<Reply<T>, ApiError> {
-        decode_edited(call, reply, Nulls::Absent, |answer| {
+        decode_edited(&call, reply, Nulls::Absent, |answer| {
             if let Some(live) = &self.live {
                 live_agent::rename(path, answer, &live.node_names);
             }
         })
+    }
+
+    /// Reads a whole list in one request, as Nomad's own command does. Null counts as empty.
+    ///
+    /// Pages may never end: Nomad compares their tokens in another order than that of its list (hashicorp/nomad#28211
+    /// and #25435).
+    pub async fn get_list<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        query: &Query,
+    ) -> Result<Vec<T>, ApiError> {
+        let reply = self.get::<Option<Vec<T>>>(path, query).await?;
+        Ok(reply.value.unwrap_or_default())
     }
 
     /// Reads `/v1/PATH` without changes, including null.
@@ -539,21 +522,6 @@ impl Api {
         body: Option<&Value>,
         accepted: &[u16],
     ) -> Result<(Call, Reply<Vec<u8>>), ApiError> {
-        let (call, reply, _) = self
-            .send_for_page(method, path, query, body, accepted)
-            .await?;
-        Ok((call, reply))
-    }
-
-    /// Also returns the token for the next page of a list, if there is one.
-    async fn send_for_page(
-        &self,
-        method: Method,
-        path: &str,
-        query: &Query,
-        body: Option<&Value>,
-        accepted: &[u16],
-    ) -> Result<(Call, Reply<Vec<u8>>, Option<String>), ApiError> {
         let call = Call {
             method: method_name(&method),
             path: format!("/v1/{path}"),
@@ -578,17 +546,12 @@ impl Api {
         let response = request.send().await.map_err(sort)?;
         let status = response.status().as_u16();
         let reply = without_body(&response);
-        let token = response.headers().get("x-nomad-nexttoken");
-        let token = token
-            .and_then(|token| token.to_str().ok())
-            .filter(|token| !token.is_empty())
-            .map(str::to_owned);
         let bytes = response.bytes().await.map_err(sort)?.to_vec();
         if !(200..300).contains(&status) && !accepted.contains(&status) {
             let body = String::from_utf8_lossy(&bytes).trim().to_owned();
             return Err(ApiError::Status { call, status, body });
         }
-        Ok((call, reply.map(|()| bytes), token))
+        Ok((call, reply.map(|()| bytes)))
     }
 }
 

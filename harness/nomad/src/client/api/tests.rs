@@ -44,22 +44,19 @@ fn status(status: u16, body: &str) -> ApiError {
 }
 
 #[tokio::test]
-async fn a_list_is_read_up_to_its_last_page() {
-    let page = |uri: axum::http::Uri| async move {
-        let (token, items) = match uri.query().unwrap() {
-            "namespace=a&per_page=2000" => ("3", "[1, 2]"),
-            "namespace=a&per_page=2000&next_token=3" => ("4", "null"),
-            "namespace=a&per_page=2000&next_token=4" => ("", "[4]"),
-            other => panic!("{other}"),
-        };
-        ([("x-nomad-nexttoken", token)], items)
+async fn a_list_is_read_without_pages() {
+    let list = |uri: axum::http::Uri| async move {
+        match uri.query().unwrap() {
+            "namespace=a" => (StatusCode::OK, "[1, 2, 3]"),
+            "namespace=empty" => (StatusCode::OK, "null"),
+            _ => (StatusCode::BAD_REQUEST, "pages may never end"),
+        }
     };
-    let api = serve(Router::new().route("/v1/jobs", get(page))).await;
-    let query = Query::default().param("namespace", "a");
-    assert_eq!(
-        api.get_pages::<u8>("jobs", &query).await.unwrap(),
-        [1, 2, 4]
-    );
+    let api = serve(Router::new().route("/v1/jobs", get(list))).await;
+    for (namespace, expected) in [("a", vec![1, 2, 3]), ("empty", Vec::new())] {
+        let query = Query::default().param("namespace", namespace);
+        assert_eq!(api.get_list::<u8>("jobs", &query).await.unwrap(), expected);
+    }
 }
 
 #[test]

@@ -140,13 +140,11 @@ impl Api {
         let first_index = whole["CreateIndex"].as_u64().unwrap_or_default();
         let is_own = |id: &str, index: u64| id.starts_with(&id_prefix) && index >= first_index;
         let query = Query::default();
-        let mut evaluations: Vec<Evaluation> = self
-            .get_pages(&format!("{path}evaluations"), &query)
-            .await?;
+        let mut evaluations: Vec<Evaluation> =
+            self.get_list(&format!("{path}evaluations"), &query).await?;
         evaluations.retain(|eval| is_own(&eval.job_id, eval.create_index));
-        let mut allocations: Vec<AllocStub> = self
-            .get_pages(&format!("{path}allocations"), &query)
-            .await?;
+        let mut allocations: Vec<AllocStub> =
+            self.get_list(&format!("{path}allocations"), &query).await?;
         allocations.retain(|alloc| is_own(&alloc.job_id, alloc.create_index));
 
         let mut reasons = explain(&Vec::from_iter(&allocations), &Vec::from_iter(&evaluations));

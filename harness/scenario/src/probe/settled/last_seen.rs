@@ -49,7 +49,7 @@ impl LastSeen {
 pub(crate) async fn remember_allocations(context: &StepContext<'_>) {
     let agents = context.in_all_namespaces(&context.untouched());
     let read = |api: Api| async move {
-        api.get_pages::<Alloc>("allocations", &Query::default())
+        api.get_list::<Alloc>("allocations", &Query::default())
             .await
     };
     let Ok(listed) = agents.read_or_stale(RESPONSE_WITHIN, read).await else {

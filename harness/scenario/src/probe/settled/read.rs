@@ -178,13 +178,13 @@ async fn read_tables(api: &Api, selection: &Selection) -> Result<View, ApiError>
         jobs: read_jobs(api, selection).await?,
         nodes: read_nodes(api).await?,
         registrations: read_registrations(api).await?,
-        deployments: api.get_pages("deployments", &Query::default()).await?,
+        deployments: api.get_list("deployments", &Query::default()).await?,
         faulty: selection.faulty.clone(),
         ..View::default()
     };
     let with_resources = Query::default().param("resources", "true");
     let everywhere = api.in_namespace("*");
-    view.allocations = everywhere.get_pages("allocations", &with_resources).await?;
+    view.allocations = everywhere.get_list("allocations", &with_resources).await?;
     view.allocations.sort_by_key(|alloc| alloc.create_index);
     view.add_absent_jobs(selection);
     view.jobs
@@ -220,7 +220,7 @@ async fn read_jobs(api: &Api, selection: &Selection) -> Result<Vec<SettledProbeJ
         summary: Value,
     }
     let (mut paths, mut summaries) = (Vec::new(), BTreeMap::new());
-    for stub in api.get_pages("jobs", &Query::default()).await? {
+    for stub in api.get_list("jobs", &Query::default()).await? {
         let Stub {
             id,
             parent_id,

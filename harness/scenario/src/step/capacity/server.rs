@@ -83,7 +83,7 @@ impl SealedServer {
         query: Query,
     ) -> Result<Vec<T>, ApiError> {
         self.api
-            .get_pages(path, &query.param("namespace", "*"))
+            .get_list(path, &query.param("namespace", "*"))
             .await
     }
 
