@@ -14,7 +14,7 @@ use hyper::header::{self, HeaderMap, HeaderValue};
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::upgrade::OnUpgrade;
-use hyper::{Request, Response, StatusCode};
+use hyper::{Request, Response, StatusCode, Uri};
 use hyper_util::rt::TokioIo;
 use rehearse_cluster::local::LocalCluster;
 use rehearse_nomad::causes::with_causes;
@@ -76,7 +76,7 @@ impl ApiProxy {
             let _context = runtime.enter();
             TcpListener::from_std(listener)?
         };
-        let serving = Box::pin(serve(listener, filter, servers));
+        let serving = Box::pin(serve(listener, filter, None, servers));
         std::thread::spawn(move || {
             drop(runtime.block_on(futures::future::select(serving, stopped)))
         });
@@ -117,12 +117,23 @@ pub fn servers_of(cluster: &LocalCluster) -> AgentDirectory {
 
 struct Proxy {
     filter: ProxyFilter,
+    page_script: Option<&'static str>,
     servers: Servers,
 }
 
-pub async fn serve(listener: TcpListener, filter: ProxyFilter, servers: AgentDirectory) {
+/// `page_script` is the path of a script that the pages of Nomad's UI load before their own.
+pub async fn serve(
+    listener: TcpListener,
+    filter: ProxyFilter,
+    page_script: Option<&'static str>,
+    servers: AgentDirectory,
+) {
     let servers = Servers::new(servers);
-    let proxy = Arc::new(Proxy { filter, servers });
+    let proxy = Arc::new(Proxy {
+        filter,
+        page_script,
+        servers,
+    });
     loop {
         let Ok((stream, _)) = listener.accept().await else {
             poll::rest(ACCEPT_AGAIN_AFTER).await;
@@ -161,6 +172,10 @@ impl Proxy {
         ] {
             head.headers.remove(name);
         }
+        let script = self.page_script.filter(|_| is_of_ui(&head.uri));
+        if script.is_some() {
+            head.headers.remove(header::ACCEPT_ENCODING);
+        }
         let path = head.uri.path_and_query().map_or("/", |path| path.as_str());
         let server = self
             .servers
@@ -171,11 +186,49 @@ impl Proxy {
         let call = server.api.http().request(head.method, url);
         let call = call.headers(head.headers).body(Body::wrap(body));
         let given_up = self.servers.given_up(server);
+        let respond = async {
+            let answer = call.send().await?;
+            match script {
+                Some(script) if is_page(&answer) => page_with_script(answer, script).await,
+                _ => Ok(response_of(answer, client, given_up.clone())),
+            }
+        };
         tokio::select! {
-            answer = call.send() => Ok(response_of(answer?, client, given_up)),
+            response = respond => response,
             () = given_up.clone() => Err(GIVEN_UP.into()),
         }
     }
+}
+
+/// Returns whether a request is for a file of Nomad's UI. These are the same on all clusters.
+pub fn is_of_ui(uri: &Uri) -> bool {
+    // The request that is passed on has no `..` any more.
+    let sent = reqwest::Url::parse(&format!("http://agent{}", uri.path()));
+    sent.is_ok_and(|url| url.path().starts_with("/ui/"))
+}
+
+fn is_page(answer: &reqwest::Response) -> bool {
+    let kind = answer.headers().get(header::CONTENT_TYPE);
+    answer.status() == StatusCode::OK
+        && kind.is_some_and(|kind| kind.as_bytes().starts_with(b"text/html"))
+}
+
+async fn page_with_script(
+    answer: reqwest::Response,
+    script: &str,
+) -> Result<Response<Body>, Error> {
+    let mut headers = answer.headers().clone();
+    headers.remove(header::CONTENT_LENGTH);
+    let page = answer.text().await?;
+    let page = page.replacen(
+        "<script",
+        &format!("<script src=\"{script}\"></script><script"),
+        1,
+    );
+
+    let mut response = Response::new(page.into());
+    *response.headers_mut() = headers;
+    Ok(response)
 }
 
 pub fn plain_text(status: StatusCode, text: String) -> Response<Body> {

@@ -89,33 +89,25 @@ async fn the_ui_of_nomad_itself_is_served_to_one_browser() {
         .await
         .unwrap();
     let browser = cluster.api(&cluster.agents()[0].name).http();
-    let get = async |address: &str, cookie: &str| {
-        browser
-            .get(address)
-            .header("cookie", cookie)
-            .send()
-            .await
-            .unwrap()
+    let get = async |address: &str, key: &str| {
+        let request = browser.get(address).header("x-rehearse-key", key);
+        request.send().await.unwrap()
     };
     let members = format!("{site}/v1/agent/members");
     assert_eq!(get(&members, "").await.status(), 403);
     let first = get(&link, "").await;
-    let cookie = first.headers()["set-cookie"]
-        .to_str()
-        .unwrap()
-        .split(';')
-        .next()
-        .unwrap();
+    // A browser would send a cookie to every other port of this host.
+    assert_eq!(first.headers().get("set-cookie"), None);
+    let first = first.text().await.unwrap();
+    let key = first.split('\'').nth(3).expect(&first);
     assert_eq!(get(&link, "").await.status(), 403);
-    let page = get(&format!("{site}/ui/"), cookie)
-        .await
-        .text()
-        .await
-        .unwrap();
+    let page = get(&format!("{site}/ui/"), "").await.text().await.unwrap();
     assert!(page.contains("nomad-ui"), "{page}");
+    let (_, scripts) = page.split_once("<script").unwrap();
+    assert!(scripts.starts_with(r#" src="/rehearse/key.js""#), "{page}");
     // This needs the token, and another server.
     let server_name = async || {
-        let answer: serde_json::Value = get(&members, cookie).await.json().await.unwrap();
+        let answer: serde_json::Value = get(&members, key).await.json().await.unwrap();
         answer["ServerName"].as_str().unwrap().to_owned()
     };
     let first = server_name().await;

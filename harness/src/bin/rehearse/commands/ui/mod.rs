@@ -71,7 +71,7 @@ pub async fn run(args: UiArgs, context: &Context) -> Result<ExitCode, Failure> {
         std::future::pending().await
     };
     tokio::select! {
-        () = proxy::serve(listener, guard.into_filter(token), servers) => {}
+        () = proxy::serve(listener, guard.into_filter(token), Some(guard::SCRIPT_PATH), servers) => {}
         () = signals::interrupted() => {}
         () = open => {}
     }
