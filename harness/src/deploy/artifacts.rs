@@ -26,6 +26,11 @@ pub(super) fn are_all_tracked(job: &UserJob, cluster: &LocalCluster) -> bool {
     artifacts_in(&mut parsed).all(|artifact| tracked_file(job, &artifact["GetterSource"]).is_some())
 }
 
+/// Returns whether an artifact comes from the user's tree, so that its URL gets no request.
+pub(super) fn is_served(job: &UserJob, artifact: &Value, cluster: &LocalCluster) -> bool {
+    cluster.can_serve_artifacts() && tracked_file(job, &artifact["GetterSource"]).is_some()
+}
+
 /// Points the artifacts at the cluster's own server. In a closed cluster, one that stays as it is needs `--allow-host`.
 pub(super) async fn provide(
     site: &JobCluster<'_>,
@@ -35,7 +40,7 @@ pub(super) async fn provide(
     let can_serve = site.target.can_serve_artifacts();
     for artifact in artifacts_in(&mut fitted.job) {
         // They have the token for a private repository.
-        if can_serve && tracked_file(job, &artifact["GetterSource"]).is_some() {
+        if is_served(job, artifact, site.target) {
             artifact["GetterHeaders"] = Value::Null;
         }
     }

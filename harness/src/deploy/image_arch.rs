@@ -5,7 +5,7 @@ use rehearse_cluster::local::LocalCluster;
 use rehearse_jobspec::jobspec::Values;
 use rehearse_nomad::finding::RunFindingKind;
 use rehearse_nomad::spec::Pull;
-use rehearse_scenario::job::adapt::{self, Assumption, FittedJob, TaskImage};
+use rehearse_scenario::job::adapt::{self, Assumption, FittedJob, TaskImage, WithheldParts};
 use rehearse_scenario::runner::RunRequest;
 use rehearse_scenario::step::{Step, Submit};
 
@@ -27,7 +27,7 @@ async fn mismatch(cluster: &LocalCluster, image: &TaskImage) -> Option<Mismatch>
     let mut archs = Vec::from_iter(local.clone());
     // On a laptop with arm64, images for amd64 are usual, and nobody has said that production has arm64.
     let is_usual = local.is_some() && !client.emulated;
-    if !is_usual && cluster.record().spec.pull != Pull::Never {
+    if !is_usual && !image.is_made_up && cluster.record().spec.pull != Pull::Never {
         let login = super::pull::login(image);
         archs = docker.registry_archs(name, login).await.unwrap_or(archs);
     }
@@ -83,7 +83,7 @@ pub(crate) async fn check_steps(cluster: &LocalCluster, steps: &[Step], request:
         match step {
             Step::Submit(Submit { name, hcl, .. }) if hcl.contains("docker") => {
                 let images = adapt::read(hcl, &Values::default())
-                    .map(|job| job.images())
+                    .map(|job| job.images(&WithheldParts::default()))
                     .unwrap_or_default();
                 for image in &images {
                     match mismatch(cluster, image).await {

@@ -20,7 +20,7 @@ use rehearse_scenario::accept::Criteria;
 use rehearse_scenario::job::JobName;
 use rehearse_scenario::job::adapt::{
     self, Assumption, ClusterFeatures, FittedJob, JobSettingPath, NomadVariables, ParsedJob,
-    ProductionFacts,
+    ProductionFacts, WithheldParts,
 };
 use serde_json::Value;
 
@@ -212,8 +212,12 @@ pub(super) async fn fitted(
     }
     super::own_program::put_into(&mut draft, user_job, site.target).await?;
     offer.missing = missing_programs(site, draft.programs()).await;
+    offer.withheld = Box::pin(parts_to_withhold(site, &draft, &offer)).await?;
+    let artifacts = &mut offer.withheld.artifacts;
+    artifacts.retain(|artifact| !super::artifacts::is_served(user_job, artifact, site.target));
+    let images = draft.images(&offer.withheld);
     if offer.offers("docker") {
-        pull_images(site, name, draft.images(), &mut offer).await?;
+        pull_images(site, name, images.clone(), &mut offer).await?;
         let tools = site.target.record().tools.as_ref();
         offer.own_image = tools.map(|tools| tools.image.clone());
     } else {
@@ -222,7 +226,6 @@ pub(super) async fn fitted(
     if super::artifacts::are_all_tracked(user_job, site.target) {
         offer.no_downloads = false;
     }
-    let images = draft.images();
     let mut fitted = draft.fitted(&offer);
     let is_named = offer.production.has_client_arch;
     super::image_arch::check_job(site.target, &images, is_named, &mut fitted).await;
@@ -237,6 +240,19 @@ pub(super) async fn fitted(
         remarks,
         chosen_mocks: site.chosen_mocks(),
     })
+}
+
+async fn parts_to_withhold(
+    site: &JobCluster<'_>,
+    job: &ParsedJob,
+    offer: &ClusterFeatures,
+) -> Result<WithheldParts, Failure> {
+    let look = |api: Api| async move {
+        let companions = companions_beside(&site.servers, &api);
+        job.parts_to_withhold(&api, &companions, offer).await
+    };
+    let found = site.servers.ask_leader(look).await;
+    found.map_err(cluster_failure(site.target))
 }
 
 /// Asks Nomad whether it would accept a job without our changes.

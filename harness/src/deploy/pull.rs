@@ -61,6 +61,11 @@ pub(super) async fn pull_images(
             offer.no_image.insert(image.name, why.to_owned());
             continue;
         }
+        if image.is_made_up {
+            let why = "it is not on this machine, and a part of its name is a placeholder";
+            offer.no_image.insert(image.name, why.to_owned());
+            continue;
+        }
         if image
             .login
             .as_ref()
@@ -88,8 +93,10 @@ pub(super) async fn pull_images(
     Ok(())
 }
 
+/// Returns the login of the job, unless only a client knows it.
 pub(super) fn login(image: &TaskImage) -> Option<RegistryLogin> {
-    image.login.clone().map(|login| RegistryLogin {
+    let known = image.login.clone().filter(|login| !login.is_of_client());
+    known.map(|login| RegistryLogin {
         user: login.user,
         secret: login.password,
     })

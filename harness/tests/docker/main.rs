@@ -88,6 +88,7 @@ fn main() {
         applications::rendered::tests(),
         applications::results::tests(),
         applications::side_by_side::tests(),
+        applications::registry_logins::tests(),
         applications::stand_ins::tests(),
         applications::supporting::tests(),
         applications::surroundings::tests(),

@@ -20,6 +20,12 @@ pub mod wildcard;
 /// The path of the program in containers. Jobs use it.
 pub const BUILT_IN: &str = "/usr/local/bin/rehearse-agent";
 
+/// The placeholder for a text that may be a secret. Programs check the length of keys, so it has 32 hexadecimal digits.
+/// It begins with a letter, so that it also works as a name.
+pub const SECRET_PLACEHOLDER: &str = "facade0123456789abcdef0123456789";
+/// The placeholder for a name, or for a part of one. Nomad limits the length of some.
+pub const NAME_PLACEHOLDER: &str = "made-up";
+
 /// Environment variable with the factor by which Nomad's own timers run faster.
 pub const TIME_SCALE: &str = "REHEARSE_TIME_SCALE";
 

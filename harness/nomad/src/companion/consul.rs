@@ -15,6 +15,15 @@ impl Companion {
             .map(drop)
     }
 
+    /// Returns the value of a key of Consul, unless it is missing or empty.
+    pub async fn key(&self, key: &str) -> Result<Option<String>, ApiError> {
+        let found = self.get(&format!("kv/{}", encoded(key))).await?;
+        let value = found[0]["Value"]
+            .as_str()
+            .and_then(|text| STANDARD.decode(text).ok());
+        Ok(value.map(|bytes| String::from_utf8_lossy(&bytes).into_owned()))
+    }
+
     /// Sets a key of Consul unless it exists. Returns whether it has this value then.
     pub async fn fill_key(&self, key: &str, value: &str) -> Result<bool, ApiError> {
         let path = format!("kv/{}", encoded(key));

@@ -8,6 +8,7 @@ pub mod judged;
 pub mod like;
 mod mistakes;
 pub mod read_by_nomad;
+pub mod registry_logins;
 pub mod rendered;
 pub mod results;
 mod rules;

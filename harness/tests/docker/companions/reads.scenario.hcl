@@ -14,7 +14,7 @@ scenario "reads" {
     job       = "reader"
     port      = "http"
     instances = 1
-    version   = "SESAME ali made-up made-up"
+    version   = "SESAME ali facade0123456789abcdef0123456789 facade0123456789abcdef0123456789"
     within    = "60s"
   }
   expect "consul_services" {

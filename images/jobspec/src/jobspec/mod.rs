@@ -46,7 +46,7 @@ pub use line_index::LineIndex;
 use reader::{BlockReader, Reader};
 pub use types::Type;
 pub use unsaid::OmittedFields;
-pub use unset::placeholder_values;
+pub use unset::{DEFAULT_TAG, placeholder_values};
 pub use unsimulated::UnsimulatedPart;
 pub use validate::{
     DISK_MB, JobFileBlock, escapes, located_refusals, ports, releases, stored_weight, validate,

@@ -11,6 +11,7 @@ use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value as Json, json};
 
 use super::value::Value;
+use crate::SECRET_PLACEHOLDER;
 
 /// The key of the only element in a placeholder for a list or map.
 const PLACEHOLDER_KEY: &str = "EXAMPLE";
@@ -208,7 +209,7 @@ impl Trace {
         } else if has(&["mail"]) {
             "made-up@example.com"
         } else {
-            "made-up"
+            SECRET_PLACEHOLDER
         };
         text.to_owned()
     }

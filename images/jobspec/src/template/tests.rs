@@ -1,6 +1,7 @@
 use serde_json::json;
 
 use super::*;
+use crate::SECRET_PLACEHOLDER;
 
 fn template(text: &str) -> Template {
     Template {
@@ -175,25 +176,25 @@ fn placeholders_have_the_form_that_a_template_needs() {
         one(
             "{{ with secret \"kv/web\" }}{{ .Data.data.password }}{{ if .Data.data.port }}{{ .Data.data.port }}{{ end }}{{ end }}"
         ),
-        json!({ "Data": { "data": { "password": "made-up", "port": "8080" } } })
+        json!({ "Data": { "data": { "password": SECRET_PLACEHOLDER, "port": "8080" } } })
     );
     assert_eq!(
         one("{{ (key \"a\" | parseJSON).b }}"),
-        json!("{\"b\":\"made-up\"}")
+        json!(json!({ "b": SECRET_PLACEHOLDER }).to_string())
     );
     assert_eq!(
         one("{{ with secret \"a\" }}{{ .Data.file | base64Decode }}{{ end }}"),
-        json!({ "Data": { "file": "bWFkZS11cA==" } })
+        json!({ "Data": { "file": "ZmFjYWRlMDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODk=" } })
     );
     assert_eq!(
         one(
             "{{ with secret \"a\" }}{{ range $k, $v := .Data.data }}{{ $k }}={{ $v }}{{ end }}{{ end }}"
         ),
-        json!({ "Data": { "data": { "EXAMPLE": "made-up" } } })
+        json!({ "Data": { "data": { "EXAMPLE": SECRET_PLACEHOLDER } } })
     );
     assert_eq!(
         one("{{ with nomadVar (printf \"a/%s\" (env \"WHO\")) }}{{ index . \"b-c\" }}{{ end }}"),
-        json!({ "b-c": "made-up" })
+        json!({ "b-c": SECRET_PLACEHOLDER })
     );
     let several = placeholders(
         "{{ range service \"db\" }}{{ .Port }}{{ end }}{{ range $s := services | byTag }}{{ key $s.Name }}{{ end }}",

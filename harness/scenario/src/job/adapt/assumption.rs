@@ -44,6 +44,8 @@ pub enum Assumption {
     /// Why a task cannot run its own program here.
     Program(String),
     Download,
+    /// The request for an artifact would contain a placeholder.
+    WithheldDownload,
     Check(String),
     Connect,
     Consul,
@@ -130,6 +132,7 @@ impl Assumption {
             Self::Owner(id) => (format!("the task may read a file that belongs to ID {id}"), Confirm(format!("owner={id}"))),
             Self::Program(why) => (format!("this task works, although a stand-in ran in place of {why}"), Nothing),
             Self::Download => ("this artifact can be downloaded, and has what the task needs".into(), Test("--pull missing".into())),
+            Self::WithheldDownload => ("this artifact can be downloaded with real values in place of its placeholders, and has what the task needs".into(), Nothing),
             Self::Check(name) => (format!("this check of `{name}` passes as it is written"), Confirm(format!("check={name}"))),
             Self::Connect => ("Consul Connect works, and its intentions allow these connections".into(), Confirm("connect".into())),
             Self::Consul => ("production has Consul, which this needs".into(), Test("--consul".into())),
@@ -208,7 +211,7 @@ impl Assumption {
             Consul | Vault => "what was mocked also works with Consul and Vault (`--consul`, `--vault`)",
             JobVariable(..) => "variables of the files get values (`--job-var`)",
             Variable(_) | Secret(_) | Key(_) | ConsulToken | Policy(..) | VaultRole(_) | VaultEngine(_) => "templates get their values (`--nomad-var`, `--vault-secret`, `--consul-key`, `--acl-policy`)",
-            Hcl1 | Rendered | DockerOption(_) | Login(_) | ImageArch(_) | Exec | Chroot(_) | User(_) | Owner(_) | Check(_) | Download | NotSimulated(_) => "settings and downloads that were left out work",
+            Hcl1 | Rendered | DockerOption(_) | Login(_) | ImageArch(_) | Exec | Chroot(_) | User(_) | Owner(_) | Check(_) | Download | WithheldDownload | NotSimulated(_) => "settings and downloads that were left out work",
         }
     }
 

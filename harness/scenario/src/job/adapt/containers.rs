@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::json::{all_tasks, list, list_mut, push, remove_fields, strings, text};
 use super::tasks::{DOCKER, PROGRAM};
-use super::{Assumption, Changes, ClusterFeatures, JobSettingPath};
+use super::{Assumption, Changes, ClusterFeatures, JobSettingPath, WithheldParts};
 
 /// Settings that affect more than the container, that have no meaning on a single machine, or that another
 /// machine may not support.
@@ -51,9 +51,11 @@ pub struct TaskImageLogin {
 /// An image that a job's containers need.
 #[derive(Clone, PartialEq, Eq)]
 pub struct TaskImage {
-    /// Its name as in the job.
+    /// Its name as a client gives it to Docker.
     pub name: String,
-    /// The credentials from the job's `auth` block.
+    /// Whether a part of its name is a placeholder, so that no registry may be asked for it.
+    pub is_made_up: bool,
+    /// The credentials from the job's `auth` block, unless a part of that is a placeholder.
     pub login: Option<TaskImageLogin>,
 }
 
@@ -66,9 +68,9 @@ fn block<'v>(config: &'v Value, name: &str) -> &'v Value {
 }
 
 impl TaskImageLogin {
-    /// Returns whether only a client knows the password, because it comes from a variable of the task.
+    /// Returns whether only a client knows it, because it uses a variable of the task.
     pub fn is_of_client(&self) -> bool {
-        self.password.contains("${")
+        self.user.contains("${") || self.password.contains("${")
     }
 }
 
@@ -86,49 +88,67 @@ pub fn has_containers(job: &Value) -> bool {
 }
 
 /// Returns the images of a job's containers without duplicates.
-pub(super) fn images(job: &Value) -> Vec<TaskImage> {
+pub(super) fn images(job: &Value, withheld: &WithheldParts) -> Vec<TaskImage> {
     let mut job = job.clone();
     resolve_images(&mut job);
     let mut images: Vec<TaskImage> = Vec::new();
-    for (_, task) in all_tasks(&job).filter(|(_, task)| is_container(task)) {
+    for (place, task) in all_tasks(&job).filter(|(_, task)| is_container(task)) {
         let config = &task["Config"];
         let name = text(config, "image");
-        if name.is_empty() || name.contains("${") || images.iter().any(|image| image.name == name) {
+        if name.is_empty() || name.contains("${") {
             continue;
         }
-        images.push(TaskImage {
-            name: name.to_owned(),
-            login: Some(login(config)).filter(|login| !login.user.is_empty()),
-        });
+        let is_withheld = withheld.logins.contains(&place.owner);
+        let login = Some(login(config)).filter(|login| !login.user.is_empty() && !is_withheld);
+        match images.iter_mut().find(|image| image.name == name) {
+            // A task without a login cannot rely on the client's pull for another one.
+            Some(first) if login.is_none() => {
+                first.login.take_if(|first| first.is_of_client());
+            }
+            Some(first) if first.login.is_none() => {
+                first.login = login.filter(|login| !login.is_of_client())
+            }
+            Some(_) => {}
+            None => images.push(TaskImage {
+                name: name.to_owned(),
+                is_made_up: withheld.images.contains(name),
+                login,
+            }),
+        }
     }
     images
 }
 
-/// Puts the values of `meta` and `env` into the names of images, as a client would.
+/// Gives all images the names that a client would use.
 pub(super) fn resolve_images(job: &mut Value) {
     let of_job = job["Meta"].clone();
     for group in list_mut(job, "TaskGroups") {
         let of_group = group["Meta"].clone();
         for task in list_mut(group, "Tasks") {
-            let Some(mut image) = task["Config"]["image"].as_str().map(str::to_owned) else {
-                continue;
-            };
-            for (prefix, values) in [
-                ("", &task["Env"]),
-                ("NOMAD_META_", &task["Meta"]),
-                ("NOMAD_META_", &of_group),
-                ("NOMAD_META_", &of_job),
-            ] {
-                for (name, value) in values.as_object().into_iter().flatten() {
-                    image = image.replace(
-                        &format!("${{{prefix}{name}}}"),
-                        value.as_str().unwrap_or_default(),
-                    );
-                }
+            if let Some(image) = image_of(task, &of_group, &of_job) {
+                task["Config"]["image"] = json!(image);
             }
-            task["Config"]["image"] = json!(image);
         }
     }
+}
+
+/// Returns a task's image with the values of `meta` and `env`, and without the `https://` that Nomad's driver removes.
+pub(super) fn image_of(task: &Value, group_meta: &Value, job_meta: &Value) -> Option<String> {
+    let mut image = task["Config"]["image"].as_str()?.to_owned();
+    for (prefix, values) in [
+        ("", &task["Env"]),
+        ("NOMAD_META_", &task["Meta"]),
+        ("NOMAD_META_", group_meta),
+        ("NOMAD_META_", job_meta),
+    ] {
+        for (name, value) in values.as_object().into_iter().flatten() {
+            image = image.replace(
+                &format!("${{{prefix}{name}}}"),
+                value.as_str().unwrap_or_default(),
+            );
+        }
+    }
+    Some(image.strip_prefix("https://").unwrap_or(&image).to_owned())
 }
 
 /// Returns why no client can get a container's image.
@@ -148,7 +168,7 @@ pub(super) fn wrong_image(task: &Value, features: &ClusterFeatures) -> Option<St
         ));
     }
     let is_template = image.contains("${") || image.contains("[[");
-    (!is_template && !is_image_name(image.trim_start_matches("https://")))
+    (!is_template && !is_image_name(image))
         .then(|| format!("`{image}` is not a valid name of an image"))
 }
 
@@ -248,6 +268,13 @@ pub(super) fn fit(group: &mut Value, features: &ClusterFeatures, changes: &mut C
         };
         let login = login(&task["Config"]);
         let is_pulled_by_client = login.is_of_client();
+        if features.withheld.logins.contains(&changes.spot.owner) {
+            remove_fields(&mut task["Config"], &["auth"]);
+            changes.all.harmless(
+                &changes.spot.owner,
+                "`auth`: left out, because a part of it is a placeholder",
+            );
+        }
         if !login.user.is_empty() {
             changes.assume("auth", Assumption::Login(login.user), "");
         }
@@ -541,7 +568,10 @@ mod tests {
     #[test]
     fn passwords_are_removed_from_the_job() {
         let config = json!({ "image": "a", "auth": [{ "username": "u", "password": "hunter2" }] });
-        let images = images(&json!({ "TaskGroups": [group(&config)] }));
+        let images = images(
+            &json!({ "TaskGroups": [group(&config)] }),
+            &WithheldParts::default(),
+        );
         let login = images[0].login.as_ref().expect("the job has one");
         assert_eq!(
             (login.user.as_str(), login.password.as_str()),

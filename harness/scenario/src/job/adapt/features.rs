@@ -9,10 +9,10 @@ use rehearse_nomad::client::{Api, ApiError};
 use rehearse_nomad::spec::ClusterSpec;
 use rehearse_nomad::twin::OriginalCluster;
 
-use super::NomadVariables;
 use super::json::{field_texts, text};
 use super::provided::get;
 use super::requirement::NodeResource;
+use super::{NomadVariables, WithheldParts};
 
 /// What a cluster offers to jobs.
 #[derive(Clone, Debug, Default)]
@@ -41,6 +41,8 @@ pub struct ClusterFeatures {
     pub no_downloads: bool,
     /// Images of which the registry says that they do not exist.
     pub unknown_images: BTreeSet<String>,
+    /// What one job must not send to other machines.
+    pub withheld: WithheldParts,
     /// Whether tasks reach only their cluster.
     pub is_closed: bool,
     pub production: ProductionFacts,

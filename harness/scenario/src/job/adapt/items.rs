@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rehearse_hcl::nearest;
+use rehearse_jobspec::NAME_PLACEHOLDER;
 use rehearse_nomad::companion::Store;
 use serde_json::{Map, Value};
 
@@ -51,6 +52,22 @@ impl TemplateQuery<'_> {
         };
         items.remove(MARK_KEY);
         items
+    }
+
+    /// Returns whether all that the template reads is the user's own. `stored` is what its path has now.
+    pub(super) fn reads_only_given(&self, stored: &Items, given: &NomadVariables) -> bool {
+        let read = self.items();
+        let mut real = real_keys(stored, &read);
+        real.extend(
+            given
+                .get(self.path())
+                .cloned()
+                .unwrap_or_default()
+                .into_keys(),
+        );
+        // A template that names no key goes through all.
+        let used = if read.is_empty() { stored } else { &read };
+        !real.is_empty() && used.keys().all(|key| real.contains(key))
     }
 
     /// Returns whether its path is created if it is missing. If not, the client decides whether the template can do
@@ -125,8 +142,9 @@ fn is_misspelling(name: &str, known: &str) -> bool {
             .eq(known.matches(char::is_numeric))
 }
 
-fn is_marked(value: &Value) -> bool {
-    value.to_string().contains(MADE_UP)
+pub(super) fn is_marked(value: &Value) -> bool {
+    let text = value.to_string();
+    text.contains(MADE_UP) || text.contains(NAME_PLACEHOLDER)
 }
 
 /// Adds the keys that are missing, so that they can be recognised later.

@@ -7,10 +7,11 @@ use std::sync::{Arc, Mutex};
 
 use hcl_edit::structure::Body;
 use rehearse_hcl::{text as hcl_text, without_mark};
-use rehearse_jobspec::jobspec::{self, JobFileBlock, JobspecError, Problem, Values};
+use rehearse_jobspec::jobspec::{self, DEFAULT_TAG, JobFileBlock, JobspecError, Problem, Values};
 use rehearse_jobspec::{drop_nulls, types};
 use serde_json::{Value, json};
 
+use super::given_texts::{GivenTexts, JobOrigins};
 use super::has_word;
 use super::json::{list, text, texts};
 use super::{
@@ -51,6 +52,7 @@ pub(super) struct Content {
     job: Option<types::Job>,
     pub(super) problems: Vec<JobspecError>,
     pub(super) blocks: JobFileBlock,
+    origins: Arc<JobOrigins>,
 }
 
 impl Content {
@@ -67,6 +69,7 @@ impl Content {
             job,
             problems,
             blocks,
+            origins: Arc::default(),
         }
     }
 
@@ -95,6 +98,7 @@ impl Content {
         Ok(ParsedJob {
             job,
             changes,
+            origins: Arc::clone(&self.origins),
             content: Some(self),
         })
     }
@@ -183,6 +187,11 @@ impl ParsedJobFile {
         {
             return Ok(ParsedJob {
                 changes: self.changes(reading.is_hcl1),
+                origins: self
+                    .content
+                    .as_ref()
+                    .map(|content| Arc::clone(&content.origins))
+                    .unwrap_or_default(),
                 ..ParsedJob::of(job)
             });
         }
@@ -323,6 +332,21 @@ fn make_up_values(content: Content, values: &mut Values, changes: &mut Changes) 
     if made_up.is_empty() {
         return content;
     }
+
+    let mut with_tags = values.clone();
+    let tags = made_up.iter().filter(|(_, value)| *value == DEFAULT_TAG);
+    with_tags
+        .arguments
+        .extend(tags.map(|(name, value)| (name.clone(), value.clone())));
+    let origins = JobOrigins {
+        given: GivenTexts::of(&content.blocks),
+        given_with_tags: GivenTexts::of(&jobspec::read_blocks(
+            &content.text,
+            &content.body,
+            &with_tags,
+        )),
+    };
+
     for (name, value) in made_up {
         changes.assume(
             JobSettingPath::of_variable(&name),
@@ -331,7 +355,10 @@ fn make_up_values(content: Content, values: &mut Values, changes: &mut Changes) 
         );
         values.arguments.insert(name, value);
     }
-    Content::evaluate(&content.text, content.body, values)
+    Content {
+        origins: Arc::new(origins),
+        ..Content::evaluate(&content.text, content.body, values)
+    }
 }
 
 /// Parses the format of `nomad job run -json`: a job, or an object that contains one.

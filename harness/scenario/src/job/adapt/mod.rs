@@ -5,6 +5,7 @@
 //! clear what a result proves.
 //!
 //! `substitute.rs` lists what a task gets in place of the real thing.
+//! `withheld.rs` keeps placeholders from registries and other servers.
 //! With `--like`, `real_nodes.rs` first asks the inventory whether production would take the job, and `room.rs`
 //! whether the twin can judge its room.
 
@@ -17,6 +18,7 @@ mod containers;
 mod exec;
 mod features;
 mod folders;
+mod given_texts;
 pub(crate) mod items;
 mod job_file;
 pub mod json;
@@ -47,6 +49,7 @@ mod template_data;
 mod together;
 mod upstreams;
 mod volumes;
+mod withheld;
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -73,6 +76,7 @@ pub use substitute::Substitute;
 pub use template_change::TemplateChange;
 pub use template_data::NomadVariables;
 pub use together::fit_to_each_other;
+pub use withheld::WithheldParts;
 
 pub(crate) use assumption::STAND_INS;
 pub(crate) use containers::NETWORK_TASK;
@@ -83,6 +87,7 @@ pub(crate) use tasks::is_stand_in;
 pub(crate) use upstreams::PROXY_TASK;
 pub(crate) use volumes::{volume_of_client, writable_volumes};
 
+use given_texts::JobOrigins;
 use job_file::Content;
 use json::{all_tasks, list_mut, text};
 
@@ -178,6 +183,7 @@ pub struct ParsedJob {
     content: Option<Arc<Content>>,
     /// What was changed to parse the file.
     changes: Changes,
+    origins: Arc<JobOrigins>,
 }
 
 /// Parses a job's file for simulated agents. Parts that they ignore are removed, and reported by
@@ -197,6 +203,7 @@ impl ParsedJob {
             job,
             content: None,
             changes: Changes::default(),
+            origins: Arc::default(),
         }
     }
 
@@ -227,8 +234,8 @@ impl ParsedJob {
     }
 
     /// Returns the images of its containers. The caller must check which of them are not available.
-    pub fn images(&self) -> Vec<TaskImage> {
-        containers::images(&self.job)
+    pub fn images(&self, withheld: &WithheldParts) -> Vec<TaskImage> {
+        containers::images(&self.job, withheld)
     }
 
     /// Adapts the job to a cluster.
@@ -309,3 +316,5 @@ fn fit(mut job: Value, mut changes: Changes, features: &ClusterFeatures) -> Fitt
 mod real_nodes_tests;
 #[cfg(test)]
 mod tests;
+#[cfg(test)]
+mod withheld_tests;

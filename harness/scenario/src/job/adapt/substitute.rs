@@ -127,7 +127,7 @@ fn effect_of(fact: &Assumption, change: &JobChange) -> Option<Effect> {
         Size("memory", _) if !change.what.is_empty() => Some(Effect::Settings),
         Variable(_) | Secret(_) | Key(_) | Vault | VaultEngine(_) | Service(_) => Some(Effect::TemplateData),
         Consul | Connect if is_for_task => Some(Effect::TemplateData),
-        Rendered | Download | HostPath(_) | NotSimulated(_) => Some(Effect::From(TaskStage::Placed)),
+        Rendered | Download | WithheldDownload | HostPath(_) | NotSimulated(_) => Some(Effect::From(TaskStage::Placed)),
         DockerOption(_) | Storage(_) if change.what.is_empty() => None,
         DockerOption(_) | Storage(_) | Network(_) | FreePort(_) | Exec | User(_) | Owner(_) => Some(Effect::From(TaskStage::Prepared)),
         Program(_) | Connect | Dns | Check(_) => Some(Effect::From(TaskStage::Started)),

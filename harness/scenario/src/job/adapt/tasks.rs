@@ -162,10 +162,11 @@ fn obstacle(
 
 /// Returns whether a group has files in production that are not downloaded here.
 fn lacks_artifacts(group: &Value, features: &ClusterFeatures) -> bool {
-    features.never_downloads()
-        && list(group, "Tasks")
-            .iter()
-            .any(|task| !list(task, "Artifacts").is_empty())
+    let tasks = list(group, "Tasks").iter();
+    let mut artifacts = tasks.flat_map(|task| list(task, "Artifacts"));
+    artifacts.any(|artifact| {
+        features.never_downloads() || features.withheld.artifacts.contains(artifact)
+    })
 }
 
 /// Returns whether a program must be downloaded as an artifact, because it is in the task's own folder and no
@@ -277,6 +278,7 @@ fn remove_unavailable_files(
         changes.assume(setting_path.join("artifact"), Assumption::Download, what);
         remove_fields(task, &["Artifacts"]);
     }
+    remove_withheld_artifacts(task, setting_path, features, changes);
     let written =
         BTreeSet::from_iter(field_texts(task, "Templates", "DestPath").map(str::to_owned));
     let Some(Value::Array(all)) = task.get_mut("Templates") else {
@@ -314,6 +316,26 @@ fn remove_unavailable_files(
         );
         false
     });
+}
+
+fn remove_withheld_artifacts(
+    task: &mut Value,
+    setting_path: &JobSettingPath,
+    features: &ClusterFeatures,
+    changes: &mut Changes,
+) {
+    let Some(Value::Array(all)) = task.get_mut("Artifacts") else {
+        return;
+    };
+    for (index, artifact) in std::mem::take(all).into_iter().enumerate() {
+        if features.withheld.artifacts.contains(&artifact) {
+            let what = "an artifact: left out, because its request would contain a placeholder";
+            let place = setting_path.join(&format!("artifact[{index}]"));
+            changes.assume(place, Assumption::WithheldDownload, what);
+        } else {
+            all.push(artifact);
+        }
+    }
 }
 
 /// Returns a short name of the program that the task would run.

@@ -29,7 +29,7 @@ const INSTANCE_FIELDS: &[&str] = &[
 /// The first version of Nomad with its own services.
 const SERVICES_SINCE: Version = Version::new(1, 3, 0);
 /// The value of made-up secrets.
-pub(super) const MADE_UP: &str = "made-up";
+pub(super) const MADE_UP: &str = rehearse_jobspec::SECRET_PLACEHOLDER;
 
 /// Returns the environment variables of a task that are known before it is placed.
 pub(super) fn known_env(
@@ -109,7 +109,7 @@ pub(super) fn fit(
 }
 
 /// Returns whether the user has given the response to a call that only another of Vault's engines could answer.
-fn has_given_response(call: &Call, features: &ClusterFeatures) -> bool {
+pub(super) fn has_given_response(call: &Call, features: &ClusterFeatures) -> bool {
     let is_write =
         call.function == "pkiCert" || call.function == "secret" && call.arguments.len() > 1;
     let mut paths = call.arguments.iter().take(1);
@@ -292,11 +292,11 @@ mod tests {
         for (text, expected) in [
             (
                 "{{ with secret \"kv/web\" }}{{ .Data.data.password }}{{ end }}",
-                "{{ with parseJSON \"{\\\"Data\\\":{\\\"data\\\":{\\\"password\\\":\\\"made-up\\\"}}}\" }}{{ .Data.data.password }}{{ end }}",
+                "{{ with parseJSON \"{\\\"Data\\\":{\\\"data\\\":{\\\"password\\\":\\\"MADE_UP\\\"}}}\" }}{{ .Data.data.password }}{{ end }}",
             ),
             (
                 "a={{ key \"a/b\" }} {{ keyOrDefault \"c\" \"5\" }}",
-                "a={{ \"made-up\" }} {{ \"5\" }}",
+                "a={{ \"MADE_UP\" }} {{ \"5\" }}",
             ),
             (
                 "{{ range service \"http.db@dc2|any\" }}{{ .Address }}:{{ .Port }}{{ end }}",
@@ -313,6 +313,7 @@ mod tests {
             ("{{ env \"A\" }}", "{{ env \"A\" }}"),
         ] {
             let (task, _, _) = adapted(&[text]);
+            let expected = expected.replace("MADE_UP", MADE_UP);
             assert_eq!(task["Templates"][0]["EmbeddedTmpl"], expected);
         }
     }
@@ -329,7 +330,8 @@ mod tests {
             &ClusterFeatures::default(),
             &mut changes,
         );
-        let expected = "A={{ \"made-up\" }}\n{{ \"EXAMPLE=made-up\" }}\n";
+        let expected =
+            "A={{ \"MADE_UP\" }}\n{{ \"EXAMPLE=MADE_UP\" }}\n".replace("MADE_UP", MADE_UP);
         assert_eq!(task["Templates"][0]["EmbeddedTmpl"], expected);
     }
 

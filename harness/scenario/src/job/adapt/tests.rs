@@ -576,7 +576,7 @@ fn missing_volumes_are_replaced() {
 }
 
 /// Returns clients that can also run containers, and an engine that does not have the image `none`.
-fn features_with_containers() -> ClusterFeatures {
+pub(super) fn features_with_containers() -> ClusterFeatures {
     let mut features = features();
     for node in &mut features.nodes {
         let driver = node.drivers["raw_exec"].clone();
