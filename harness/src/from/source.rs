@@ -299,6 +299,9 @@ impl ExecutedConfiguration {
         tokio::select! {
             () = machines.cover_running_consul(&mut coverage, &cluster) => {}
             () = interrupted() => {
+                if let Err(warning) = cluster.remove_after_exit(host.environment) {
+                    host.printer.message(&format!("warning: {warning}"));
+                }
                 cluster.tear_down(&ProgressReporter::silent()).await?;
                 return Err(Failure::interrupted());
             }

@@ -8,6 +8,7 @@ use rehearse_cluster::docker::{AgentRuntime, labels, remove_labelled};
 use rehearse_cluster::engine::ProgramProvider;
 use rehearse_cluster::engine::gateway::PackageGateway;
 use rehearse_cluster::local::ClusterRequest;
+use rehearse_cluster::local::watch_containers;
 use rehearse_cluster::progress::{ProgressEvent, ProgressReporter};
 use rehearse_first_boot::BootOptions;
 use rehearse_first_boot::from_terraform::{self, BootResults, BootSummary};
@@ -128,6 +129,9 @@ impl UserDataHost<'_> {
         tokio::select! {
             done = work => Ok(done),
             () = (self.host.interrupted)() => {
+                if let Err(warning) = watch_containers(run, self.host.environment) {
+                    self.host.printer.message(&format!("warning: {warning}"));
+                }
                 remove_labelled(self.docker.as_ref(), labels::RUN, run).await?;
                 Err(Failure::interrupted())
             }

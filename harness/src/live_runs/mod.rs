@@ -308,6 +308,11 @@ impl<'a> LiveSession<'a> {
         AgentDirectory::of(self.target()).ask(|api| call(api)).await
     }
 
+    /// Returns the file in which its runs record what they must undo.
+    pub fn journal(&self) -> Option<PathBuf> {
+        self.target().journal()
+    }
+
     /// Runs scenarios one after the other, each with the plan that was shown for it. Returns the names of those that were not started.
     pub async fn run_all(
         &mut self,

@@ -143,8 +143,9 @@ impl MatrixCell {
             let line = tokio::select! {
                 line = lines.next_line() => line,
                 () = interrupt.raised(), if to_interrupt.is_some() => {
-                    // It removes its cluster before it ends.
-                    let _has_ended = to_interrupt.take().map(|id| kill(id, Signal::SIGTERM));
+                    // It removes its cluster before it ends. It may have got Ctrl-C itself, after which SIGTERM would
+                    // end it at once.
+                    let _has_ended = to_interrupt.take().map(|id| kill(id, Signal::SIGHUP));
                     continue;
                 }
             };

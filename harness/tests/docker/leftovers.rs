@@ -21,8 +21,8 @@ crate::tests! {
     a_cluster_with_missing_parts_can_be_removed: [Docker],
 }
 
-const SOON: Duration = Duration::from_secs(30);
-const TICK: Duration = Duration::from_millis(5);
+pub const SOON: Duration = Duration::from_secs(30);
+pub const TICK: Duration = Duration::from_millis(5);
 
 impl Sandbox {
     /// Starts an `up`, and returns when it has created at least `containers` containers.
@@ -62,7 +62,7 @@ impl Sandbox {
     }
 }
 
-fn signal(child: &tokio::process::Child, signal: Signal) {
+pub fn signal(child: &tokio::process::Child, signal: Signal) {
     let pid = child.id().expect("it was not waited for");
     kill(Pid::from_raw(pid.try_into().expect("it is small")), signal).expect("it runs");
 }
@@ -129,7 +129,7 @@ pub async fn word_after(text: &str, lines: &mut Lines<BufReader<ChildStderr>>) -
     }
 }
 
-async fn wait_for_reaper(sandbox: &Sandbox, cluster: &str) {
+pub async fn wait_for_reaper(sandbox: &Sandbox, cluster: &str) {
     let look = || async {
         match sandbox.left_of(cluster).await {
             left if left.is_empty() => PollOutcome::Done(()),

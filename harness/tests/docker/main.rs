@@ -21,6 +21,7 @@ mod emulated;
 mod example;
 mod faults;
 mod first_boot;
+mod hanging_daemon;
 mod healthy;
 mod images;
 mod in_container;
@@ -123,6 +124,7 @@ fn main() {
         judge::tests(),
         laptop::tests(),
         lasting_faults::tests(),
+        hanging_daemon::tests(),
         leftovers::tests(),
         library::tests(),
         library_jobs::tests(),

@@ -95,6 +95,7 @@ pub use folder::{
 };
 pub use job_network::{CloseError, JobNetwork};
 pub use lifecycle::{LifecycleError, check, recreate_hint, tear_down};
+pub use reaper::watch_containers;
 pub use request::ClusterRequest;
 pub use route::ClusterUnreachable;
 pub use sweep::{

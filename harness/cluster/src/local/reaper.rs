@@ -9,7 +9,7 @@ use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use nix::errno::Errno;
 use rehearse_nomad::environment::Environment;
@@ -27,7 +27,7 @@ use super::{
     ClusterRecord, ClusterRequest, LocalCluster, StartPhase, StateRoot, block_on, deputy,
     saved_logs,
 };
-use crate::docker::{AgentRuntime, DaemonAddress, daemon_address};
+use crate::docker::{AgentRuntime, ConnectError, DaemonAddress, Docker, daemon_address};
 use crate::engine::BUILT_IN;
 use crate::process::ProcessRuntime;
 use crate::progress::ProgressReporter;
@@ -43,6 +43,8 @@ const INTERVAL: Duration = Duration::from_millis(100);
 const LOGS_WITHIN: Duration = Duration::from_secs(15);
 /// Docker completes the requests of a killed process, and nothing shows which are still open.
 const LATE_OBJECTS_WITHIN: Duration = Duration::from_secs(5);
+const DAEMON_WITHIN: Duration = Duration::from_mins(10);
+const DAEMON_INTERVAL: Duration = Duration::from_secs(1);
 
 ctor::declarative::ctor! {
     #[ctor(unsafe)]
@@ -117,7 +119,7 @@ pub(crate) fn turn_file(state_root: &Path, cluster: &str) -> PathBuf {
     state_root.join(format!(".{cluster}.turn"))
 }
 
-/// Starts the reaper of an ephemeral cluster, before anything of it is created.
+/// Starts the reaper of a cluster: before anything of an ephemeral one is created, or before a start is undone.
 pub(crate) fn watch(
     request: &ClusterRequest,
     run: &str,
@@ -125,9 +127,6 @@ pub(crate) fn watch(
     docker: &dyn AgentRuntime,
     progress: &ProgressReporter,
 ) -> Option<ReaperHandle> {
-    if !request.ephemeral {
-        return None;
-    }
     let reaper = Reaper {
         cluster: Some(request.spec.name.clone()),
         // Servers log why they reject a job, which may quote a secret of the snapshot.
@@ -139,9 +138,10 @@ pub(crate) fn watch(
     };
     let spawned = match docker.processes() {
         // The guard must not end the agents before their logs are saved.
-        Some(processes) => processes
+        Some(processes) if request.ephemeral => processes
             .lifeline_of(run)
             .and_then(|lifeline| reaper.spawn(lifeline.into())),
+        Some(_) => reaper.spawn(Stdio::null()),
         None => reaper.spawn_for_docker(environment),
     };
     spawned
@@ -150,11 +150,25 @@ pub(crate) fn watch(
 }
 
 /// Starts the reaper of the containers that have this run in their labels. The error is a warning for the user.
-#[cfg(feature = "testcontainers")]
-pub(crate) fn watch_containers(run: &str, environment: &Environment) -> Result<(), String> {
+pub fn watch_containers(run: &str, environment: &Environment) -> Result<(), String> {
     let reaper = Reaper::new(run, &OwnerProcess::this(), environment);
     let started = reaper.spawn_for_docker(environment);
     started.map(drop).map_err(|error| no_reaper(&error))
+}
+
+impl LocalCluster {
+    /// Starts a reaper for a cluster that was not started as an ephemeral one. The error is a warning for the user.
+    pub fn remove_after_exit(&self, environment: &Environment) -> Result<(), String> {
+        let reaper = Reaper {
+            cluster: Some(self.record.spec.name.clone()),
+            ..Reaper::new(&self.record.run, &OwnerProcess::this(), environment)
+        };
+        let started = match self.docker.processes() {
+            Some(_) => reaper.spawn(Stdio::null()),
+            None => reaper.spawn_for_docker(environment),
+        };
+        started.map(drop).map_err(|error| no_reaper(&error))
+    }
 }
 
 fn no_reaper(error: &io::Error) -> String {
@@ -290,13 +304,34 @@ impl Reaper {
 
     async fn connect(&self) -> Result<Arc<dyn AgentRuntime>, Error> {
         if let Some(daemon) = &self.daemon {
-            return Ok(Arc::new(daemon.connect(None).await?));
+            return Ok(Arc::new(self.wait_for_daemon(daemon).await?));
         }
         let environment = Environment {
             state_root: self.state_root.clone(),
             ..Environment::of_process()
         };
         Ok(Arc::new(ProcessRuntime::new(&environment)))
+    }
+
+    /// The user may have ended the owner because Docker hangs, and restart that now.
+    async fn wait_for_daemon(&self, daemon: &DaemonAddress) -> Result<Docker, ConnectError> {
+        let root = StateRoot::new(&self.state_root);
+        let is_removed = || {
+            self.cluster
+                .as_ref()
+                .is_some_and(|name| !root.cluster(name).exists())
+        };
+        let deadline = Instant::now() + DAEMON_WITHIN;
+        loop {
+            match daemon.connect(None).await {
+                Err(ConnectError::Unreachable { .. })
+                    if Instant::now() < deadline && !is_removed() =>
+                {
+                    poll::rest(DAEMON_INTERVAL).await;
+                }
+                connected => return connected,
+            }
+        }
     }
 
     async fn remove_objects(

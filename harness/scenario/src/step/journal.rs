@@ -164,15 +164,27 @@ impl RunJournal {
 /// Returns the changes that were not undone by runs whose processes ended, the newest first.
 pub fn left_by_dead_runs(path: &Path) -> Result<Vec<RunEntry>, JournalError> {
     let left: Vec<RunEntry> = journal::look(path)?;
-    // Only one run at a time can open the journal, so the newest entry shows which process has it open.
-    let owner = left.iter().find_map(|entry| match &entry.change {
-        RunChange::Begin { owner, .. } => owner.parse::<OwnerProcess>().ok(),
-        _ => None,
-    });
-    match owner.and_then(|owner| owner.lives()) {
+    match owner_of(&left).and_then(|owner| owner.lives()) {
         Some(true) => Ok(Vec::new()),
         _ => Ok(left),
     }
+}
+
+/// Returns the changes that a run of this process has not undone yet, the newest first.
+pub fn of_this_process(path: &Path) -> Result<Vec<RunChange>, JournalError> {
+    let left: Vec<RunEntry> = journal::look(path)?;
+    if owner_of(&left) != Some(OwnerProcess::this()) {
+        return Ok(Vec::new());
+    }
+    Ok(left.into_iter().map(|entry| entry.change).collect())
+}
+
+/// Only one run at a time can open the journal, so the newest entry shows which process has it open.
+fn owner_of(entries: &[RunEntry]) -> Option<OwnerProcess> {
+    entries.iter().find_map(|entry| match &entry.change {
+        RunChange::Begin { owner, .. } => owner.parse().ok(),
+        _ => None,
+    })
 }
 
 #[cfg(test)]

@@ -16,6 +16,7 @@ use rehearse_nomad::secrets::RunSecrets;
 use rehearse_scenario::accept::Criteria;
 use rehearse_scenario::runner::{TestInputs, UndoScope};
 
+use crate::cleanup;
 use crate::command_line::settings;
 use crate::leftovers;
 use crate::live::Where;
@@ -214,6 +215,7 @@ impl Context {
         let mut cluster = LocalCluster::open(name, &self.root(), docker).await?;
         cluster.check_reach().await?;
         cluster.keep_journal();
+        cleanup::set_goal(format!("cluster `{name}` is restored"));
         Ok(cluster)
     }
 

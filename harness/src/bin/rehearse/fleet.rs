@@ -7,6 +7,7 @@ use nomad_harness::fleet::{Fleet, FleetOptions, FleetRuns, WorkerShare};
 use nomad_harness::runs::{Reporter, ScenarioRun};
 use rehearse_nomad::secrets::MASK;
 
+use crate::cleanup;
 use crate::command_line::effect::CommandInvocation;
 use crate::command_line::{repeat, secrets};
 use crate::context::{self, Context};
@@ -105,6 +106,7 @@ impl FleetArgs {
         let terminal = TerminalPrinter::new(context.format, StepArgs::default());
         let reporter = Reporter::open(spread.reports, &spread.runs, context.secrets(), terminal)
             .judging_by(context.criteria());
+        cleanup::set_goal("the cluster responds to the last request".to_owned());
         let outcome = fleet.run(&reporter, signals::interrupt()).await;
         before_summary(&reporter, context);
         terminal::finish(reporter, outcome, context)

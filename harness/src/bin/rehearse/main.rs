@@ -2,6 +2,7 @@
 #![deny(clippy::print_stdout, clippy::print_stderr)] // they panic when a pipe is closed
 
 mod app;
+mod cleanup;
 mod command_line;
 mod commands;
 mod context;
@@ -132,7 +133,12 @@ fn run() -> Result<ExitCode, Failure> {
 fn execute(command: RehearseCommand, context: &Context) -> Result<ExitCode, Failure> {
     context.invocation.check()?;
     let runtime = tokio::runtime::Runtime::new().map_err(Failure::environment)?;
-    let outcome = runtime.block_on(dispatch(command, context));
+    let outcome = runtime.block_on(async {
+        tokio::select! {
+            outcome = dispatch(command, context) => outcome,
+            () = signals::abandoned() => Ok(Exit::Interrupted.into()),
+        }
+    });
     // Not `drop`, which waits: `logs --follow` may have started a read that never ends.
     runtime.shutdown_background();
     if let (Ok(_), Some(error)) = (&outcome, output::write_error()) {

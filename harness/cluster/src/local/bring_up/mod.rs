@@ -79,7 +79,11 @@ impl ClusterRequest {
         self.job_network
             .add_label(&self.client_aliases, &mut common.labels)
             .await?;
-        let reaper = reaper::watch(self, &common.run, environment, docker.as_ref(), progress);
+        let reaper = if self.ephemeral {
+            reaper::watch(self, &common.run, environment, docker.as_ref(), progress)
+        } else {
+            None
+        };
         let attempt = Attempt {
             spec,
             request: self,

@@ -9,7 +9,7 @@ use rehearse_nomad::owner::now_secs;
 use super::Attempt;
 use crate::docker::{DockerError, labels};
 use crate::local::folder::StartPhase;
-use crate::local::lifecycle;
+use crate::local::{lifecycle, reaper};
 use crate::progress::ProgressEvent;
 
 /// After this time, a sweep removes a cluster of `run` or `soak` if it cannot find out whether its process is running.
@@ -56,6 +56,11 @@ impl Attempt<'_> {
             return;
         }
         let docker = self.docker.as_ref();
+        // A second Ctrl-C ends the command without waiting for this.
+        if self.reaper.is_none() && self.environment.is_program {
+            let run = &self.common.run;
+            reaper::watch(self.request, run, self.environment, docker, self.progress);
+        }
         self.progress.report(ProgressEvent::TearingDown {
             cluster: self.spec.name.clone(),
         });

@@ -14,6 +14,7 @@ use rehearse_nomad::target::{AgentState, Target as _};
 use semver::Version;
 use serde::Serialize;
 
+use crate::cleanup;
 use crate::context::Context;
 use crate::options::cluster::ClusterArgs;
 use crate::options::engines::{self, TargetArgs};
@@ -68,6 +69,7 @@ pub async fn run(args: ConformanceArgs, context: &Context) -> Result<ExitCode, F
             .await?;
         let _lock = context.root().lock(name)?;
         // The cluster is kept, so after an interrupt the running checks must clean up.
+        cleanup::set_goal(format!("the checks have cleaned up cluster `{name}`"));
         let interrupt = signals::interrupt();
         let end = check(&args, context, &cluster, &cases, interrupt).await?;
         return Ok(end.show(context.format));

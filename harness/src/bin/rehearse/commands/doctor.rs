@@ -6,6 +6,7 @@ use std::process::ExitCode;
 use nomad_harness::failure::Failure;
 use rehearse_cluster::docker::remove_labelled;
 use rehearse_cluster::doctor::{self, DoctorFinding, DoctorSeverity};
+use rehearse_cluster::local::watch_containers;
 use rehearse_nomad::exit::Exit;
 
 use crate::context::Context;
@@ -31,6 +32,9 @@ pub async fn run(_: DoctorArgs, context: &Context) -> Result<ExitCode, Failure> 
     let evidence = tokio::select! {
         evidence = doctor::look(&context.environment, &run) => evidence,
         () = interrupted() => {
+            if let Err(warning) = watch_containers(&run, &context.environment) {
+                output::message(&format!("warning: {warning}"));
+            }
             let docker = context.docker().await?;
             remove_labelled(docker.as_ref(), doctor::LABEL, &run).await?;
             return Ok(Exit::Interrupted.into());

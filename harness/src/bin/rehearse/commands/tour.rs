@@ -9,6 +9,7 @@ use nomad_harness::failure::Failure;
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::target::Target as _;
 
+use crate::cleanup;
 use crate::commands::dispatch;
 use crate::context::Context;
 use crate::options::engines::TargetArgs;
@@ -96,17 +97,13 @@ pub async fn run(args: TourArgs, context: &Context) -> Result<ExitCode, Failure>
         )
         .hint("rehearse tour --yes"));
     }
-    let folder = std::env::temp_dir().join(format!("rehearse-tour-{}", std::process::id()));
-    std::fs::create_dir_all(&folder).map_err(Failure::environment)?;
+    let folder = tempfile::TempDir::with_prefix("rehearse-tour-").map_err(Failure::environment)?;
     let tour = Tour {
         args: &args,
         context,
-        job_file: folder.join(format!("{JOB}.nomad.hcl")),
+        job_file: folder.path().join(format!("{JOB}.nomad.hcl")),
     };
-    let outcome = tour.run().await;
-    // An error here does not matter: it is only one file in the temporary folder.
-    drop(std::fs::remove_dir_all(&folder));
-    outcome
+    tour.run().await
 }
 
 struct Tour<'a> {
@@ -129,6 +126,11 @@ impl Tour<'_> {
         if code != ExitCode::SUCCESS {
             return Ok(code);
         }
+        let cluster = self.context.open(&self.args.name).await?;
+        if let Err(warning) = cluster.remove_after_exit(&self.context.environment) {
+            output::message(&format!("warning: {warning}"));
+        }
+
         let mut outcome = Ok(code);
         for (number, step) in rest.iter().enumerate() {
             outcome = self.step(number + 2, step).await;
@@ -136,6 +138,7 @@ impl Tour<'_> {
                 break;
             }
         }
+        cleanup::set_goal(format!("cluster `{}` is removed", self.args.name));
         self.print(STEPS.len() + 1, &LAST);
         let removed = self.run_command(&LAST).await;
         let code = outcome?;

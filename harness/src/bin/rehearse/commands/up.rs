@@ -15,6 +15,7 @@ use nomad_harness::up;
 use rehearse_cluster::local::{ClusterRequest, JobNetwork, LocalCluster};
 use rehearse_first_boot::from_terraform::ConfigurationCoverage;
 use rehearse_nomad::escape;
+use rehearse_nomad::exit::Exit;
 use rehearse_nomad::spec::{Adoption, Role};
 use rehearse_nomad::target::{AgentInfo, EngineInfo, Target as _};
 use rehearse_scenario::accept::withholds_pass;
@@ -31,6 +32,7 @@ use crate::options::names;
 use crate::options::upgrade::check_region;
 use crate::print::output::{self, OutputFormat};
 use crate::print::terminal::TerminalPrinter;
+use crate::{cleanup, signals};
 
 const HOW_TO_OPEN: &str =
     "the network of tasks is closed; `up --allow-host HOST` or `--job-network open` opens it";
@@ -102,6 +104,24 @@ struct Up<'a> {
     jobs: &'a [JobStartOutcome],
 }
 
+/// Returns `None` if it was interrupted.
+async fn start_jobs(
+    jobs: deploy::JobsToStart,
+    cluster: &LocalCluster,
+) -> Result<Option<Vec<JobStartOutcome>>, Failure> {
+    let name = cluster.name();
+    cleanup::set_goal(format!("cluster `{name}` responds"));
+    tokio::select! {
+        biased;
+        started = jobs.start(cluster, &output::progress) => started.map(Some),
+        () = signals::interrupted() => {
+            output::message(&format!("interrupted while the jobs were starting; cluster `{name}` stays"));
+            output::message(&format!("  hint: rehearse down {name}"));
+            Ok(None)
+        }
+    }
+}
+
 /// Runs the command.
 pub async fn run(mut args: UpArgs, context: &Context) -> Result<ExitCode, Failure> {
     let start = Instant::now();
@@ -137,7 +157,9 @@ pub async fn run(mut args: UpArgs, context: &Context) -> Result<ExitCode, Failur
     let is_closed = request.job_network == JobNetwork::Closed(Vec::new());
     let started = up::start(request, terraform.as_ref(), Some(&jobs.files), &host).await?;
     let ready_after = start.elapsed();
-    let jobs = jobs.start(&started.cluster, &output::progress).await?;
+    let Some(jobs) = start_jobs(jobs, &started.cluster).await? else {
+        return Ok(Exit::Interrupted.into());
+    };
     report(&started, ready_after, &jobs, args.verbose, context.format).await;
     let has_tasks = terraform.is_none() && !started.cluster.has_snapshot();
     if is_closed && has_tasks {

@@ -12,6 +12,7 @@ use rehearse_nomad::target::Target as _;
 use rehearse_scenario::compare::LastResults;
 
 use super::RunArgs;
+use crate::cleanup;
 use crate::command_line::repeat;
 use crate::context::Context;
 use crate::live::{Listing, Where, heal_command};
@@ -76,6 +77,10 @@ pub(super) async fn run(
     let reporter =
         Reporter::open(&args.report, &runs, secrets, terminal).judging_by(context.criteria());
     let runs = runs.into_iter().zip(plans).collect();
+    cleanup::set_goal("the cluster is restored".to_owned());
+    if let Some(journal) = session.journal() {
+        cleanup::set_live_cluster(journal, heal_command(&context.invocation));
+    }
     let outcome = session.run_all(runs, &reporter, signals::interrupt()).await;
     terminal::finish(reporter, outcome, context)
 }

@@ -71,7 +71,10 @@ pub async fn run(args: TopArgs, context: &Context) -> Result<ExitCode, Failure> 
         async move { events::follow(&servers, &events).await }
     });
     let screen = Screen::open().map_err(Failure::environment)?;
-    let outcome = show(&cluster, &events, screen).await;
+    let outcome = tokio::select! {
+        outcome = show(&cluster, &events, screen) => outcome,
+        () = signals::interrupted() => Ok(()),
+    };
     listener.abort();
     outcome.map(|()| ExitCode::SUCCESS)
 }
@@ -82,13 +85,11 @@ async fn show(
     mut screen: Screen,
 ) -> Result<(), Failure> {
     let mut keys = keys();
-    let mut interrupted = Box::pin(signals::interrupted());
     let mut clock = tokio::time::interval(INTERVAL);
     clock.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     let mut state = None;
     loop {
         tokio::select! {
-            () = &mut interrupted => return Ok(()),
             _ = clock.tick() => state = Some(query::cluster_state(cluster, events).await),
             key = keys.recv() => match key {
                 Some(Key::Quit) | None => return Ok(()),
