@@ -28,7 +28,8 @@ in_machine 'cp /share/rehearse . && sudo -n bash /share/install.sh'
 sample_job_passes() {
   local code=0
   local run='NOMAD_ADDR=http://127.0.0.1:4646 ./rehearse run /share/sample-job.scenario.hcl --target nomad'
-  in_machine "CHECKPOINT_DISABLE=1 nomad namespace apply rehearse-faults-global && $run" || return
+  local mark='nomad namespace apply -description "$(nomad server members -t "{{range .}}{{.Tags.id}}{{end}}")" rehearse-faults-global'
+  in_machine "export CHECKPOINT_DISABLE=1 && $mark && $run" || return
   in_machine "$run --yes --report sample-job" || code=$?
   in_machine 'tar -c sample-job' | tar -x -C "$reports"
   [ "$code" = 0 ] && jq -e 'map(.verdict) == ["passed"]' "$reports/sample-job/results.json" >/dev/null

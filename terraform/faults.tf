@@ -1,11 +1,15 @@
-# `rehearse` gives faults only to a cluster that has a certain namespace, its mark. Changing the mark needs the
-# management token, which a new cluster does not have. So scripts/bootstrap-acl.sh runs `mark_command` after the first
-# apply, and Terraform runs it whenever `allow_faults` changes later.
+# `rehearse` gives faults only to a cluster that has its mark: a certain namespace whose description names one of its
+# servers. Changing the mark needs the management token, which a new cluster does not have. So scripts/bootstrap-acl.sh
+# runs `mark_command` after the first apply, Terraform whenever `allow_faults` changes later, and scripts/roll.sh for
+# each new server.
 
 locals {
   fault_mark = "rehearse-faults-${var.nomad_region}"
 
-  set_mark    = "nomad namespace apply -description 'rehearse may inject faults here' ${local.fault_mark}"
+  set_mark    = <<-EOT
+    servers="$(nomad server members -t '{{range .}}{{if and (eq .Tags.region "${var.nomad_region}") (eq .Status "alive")}} {{printf "%.8s" .Tags.id}}{{end}}{{end}}')" || exit 1
+    nomad namespace apply -description "servers$servers" ${local.fault_mark}
+  EOT
   remove_mark = <<-EOT
     namespaces="$(nomad namespace list -t '{{range .}} {{.Name}} {{end}}')" || exit 1
     case "$namespaces" in *" ${local.fault_mark} "*) nomad namespace delete ${local.fault_mark} ;; esac

@@ -2,7 +2,7 @@
 
 use rehearse_nomad::client::Api;
 use rehearse_nomad::escape;
-use rehearse_scenario::guard::FaultMark;
+use rehearse_scenario::guard::{FaultMark, Unmarked};
 
 use crate::failure::Failure;
 
@@ -18,11 +18,11 @@ impl MissingMark {
     pub(crate) async fn find(api: &Api, region: &str) -> Result<Option<Self>, Failure> {
         let mark = FaultMark::of_region(region);
         let (region, namespace) = (escape::line(region), mark.namespace());
-        match mark.is_set(api).await {
-            Ok(true) => Ok(None),
-            Ok(false) => Ok(Some(Self {
-                problem: format!("the cluster's region `{region}` is not marked for faults"),
-                hint: format!("{}    # never in production", mark.command()),
+        match mark.missing(api).await {
+            Ok(None) => Ok(None),
+            Ok(Some(Unmarked { why, command })) => Ok(Some(Self {
+                problem: format!("the cluster's region `{region}` is not marked for faults: {why}"),
+                hint: format!("{command}    # never in production"),
             })),
             Err(error) if error.status() == Some(403) => Ok(Some(Self {
                 problem: format!(

@@ -46,7 +46,8 @@ async fn variables(sandbox: &Sandbox) -> BTreeMap<String, String> {
 async fn mark(sandbox: &Sandbox) -> Api {
     let keys = ApiCredentials::read(&ApiCredentialFiles::default(), &variables(sandbox).await);
     let api = keys.unwrap().api().unwrap();
-    let mark = json!({ "Name": "rehearse-faults-global" });
+    let servers = api.members().await.unwrap().members;
+    let mark = json!({ "Name": "rehearse-faults-global", "Description": servers[0].tags["id"] });
     api.post_value("namespace", &mark).await.unwrap();
     api
 }
@@ -76,7 +77,7 @@ async fn workers_need_a_mark_that_the_token_can_see() {
     let (code, _, err) = sandbox.texts(on_fleet(&sandbox, &run).await).await;
     assert_eq!(code, 2, "{err}");
     assert!(
-        err.contains("nomad namespace apply rehearse-faults-global"),
+        err.contains("hint: nomad namespace apply -description 'servers "),
         "{err}"
     );
 

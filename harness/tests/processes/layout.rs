@@ -99,8 +99,9 @@ async fn a_live_cluster_with_one_server_fails_the_failover_without_a_step() {
     let cluster = cluster.start().await.unwrap();
     let target = cluster.target();
     let server = &target.agents()[0];
-    let mark = json!({ "Name": "rehearse-faults-global" });
     let api = target.api(&server.name);
+    let servers = api.members().await.unwrap().members;
+    let mark = json!({ "Name": "rehearse-faults-global", "Description": servers[0].tags["id"] });
     api.post_value("namespace/rehearse-faults-global", &mark)
         .await
         .unwrap();

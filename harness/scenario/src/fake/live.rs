@@ -6,6 +6,8 @@ use axum::http::{Method, StatusCode};
 use rehearse_nomad::spec::AgentName;
 use serde_json::{Value, json};
 
+const SERVER_ID: &str = "5e1f0c3a";
+
 #[derive(Default)]
 pub(crate) struct Live {
     pub(crate) variables: BTreeMap<String, Value>,
@@ -34,9 +36,12 @@ impl Live {
         let team = self.team.iter();
         Some(Ok(match Vec::from_iter(path.split('/'))[..] {
             ["namespace", _] if self.is_unmarked => return Some(Err(StatusCode::NOT_FOUND)),
-            ["namespace", name] => json!({ "Name": name }),
+            ["namespace", name] => json!({ "Name": name, "Description": SERVER_ID }),
             ["vars" | "deployments"] => json!([]),
-            ["agent", "members"] => json!({ "Members": [{ "Tags": { "expect": "3" } }] }),
+            ["agent", "members"] => {
+                let tags = json!({ "expect": "3", "id": SERVER_ID, "region": "global" });
+                json!({ "Members": [{ "Tags": tags }] })
+            }
             ["jobs"] => team
                 .map(|(id, _)| json!({ "ID": id, "Namespace": "team", "Type": "service", "Status": "running" }))
                 .collect(),

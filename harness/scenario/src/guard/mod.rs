@@ -34,7 +34,7 @@ pub(crate) use self::jobs::JobOwnership;
 pub use self::lease::{LEASE, Lease, LeaseError, LeasePurpose};
 use self::limits::refusal;
 pub use self::limits::{DryRunLimits, DryRunPlan};
-pub use self::mark::FaultMark;
+pub use self::mark::{FaultMark, Unmarked};
 use self::others::Others;
 use self::servers::ServerProof;
 use crate::mutex::lock;
@@ -196,13 +196,12 @@ impl LiveRunGuard {
         }
 
         let mark = &FaultMark::of_region(&self.limits.region);
-        let missing = || format!("there is no namespace `{}`", mark.namespace());
         let marked = poll::eventually(HEALTHY_WITHIN, INTERVAL / 4, "the mark", || async move {
-            let read = |api| async move { mark.is_set(&api).await };
+            let read = |api| async move { mark.missing(&api).await };
             match answer!(agents.read_or_stale(RESPONSE_WITHIN, read).await) {
-                MaybeStale::Consistent(false) => PollOutcome::Never(missing()),
+                MaybeStale::Consistent(Some(unmarked)) => PollOutcome::Never(unmarked.why),
                 // A server that has just started may not have it yet.
-                MaybeStale::Stale(false) => PollOutcome::NotYet(missing()),
+                MaybeStale::Stale(Some(unmarked)) => PollOutcome::NotYet(unmarked.why),
                 _ => PollOutcome::Done(()),
             }
         });

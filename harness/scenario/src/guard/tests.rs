@@ -62,7 +62,10 @@ impl Cluster {
 
     /// Returns what a plan allows: for a named scenario all jobs that are there, and otherwise only free nodes.
     fn plan(&self, is_named: bool) -> DryRunLimits {
-        let mut limits = DryRunLimits::default();
+        let mut limits = DryRunLimits {
+            region: "global".to_owned(),
+            ..DryRunLimits::default()
+        };
         for (id, node) in self.with(|live| live.team.clone()) {
             if is_named {
                 let namespace = "team".to_owned();

@@ -40,6 +40,7 @@ enum Expected {
     /// A dry run names the mark.
     Unmarked,
     RefusedWithoutMark,
+    RefusedWithOtherMark,
     Unbound,
     Changed,
 }
@@ -49,8 +50,9 @@ impl Expected {
     fn check(self, code: i32, printed: &str) {
         let (expected_code, text) = match self {
             Self::AsShown => (0, "SIMULATED"),
-            Self::Unmarked => (0, "hint: nomad namespace apply rehearse-faults-global"),
-            Self::RefusedWithoutMark => (2, "hint: nomad namespace apply rehearse-faults-global"),
+            Self::Unmarked => (0, "hint: nomad namespace apply -description"),
+            Self::RefusedWithoutMark => (2, "there is no namespace `rehearse-faults-global`"),
+            Self::RefusedWithOtherMark => (2, "names none of its servers"),
             Self::Unbound => (2, "`own` needs a dry run"),
             Self::Changed => (31, "have changed since"),
         };
@@ -62,7 +64,7 @@ impl Expected {
 }
 
 async fn yes_runs_only_the_steps_and_jobs_of_the_last_dry_run() {
-    use Expected::{AsShown, Changed, RefusedWithoutMark, Unbound, Unmarked};
+    use Expected::{AsShown, Changed, RefusedWithOtherMark, RefusedWithoutMark, Unbound, Unmarked};
 
     let sandbox = Sandbox::without_docker().await;
     let cluster = sandbox
@@ -91,7 +93,10 @@ async fn yes_runs_only_the_steps_and_jobs_of_the_last_dry_run() {
     run("job-rollout", Unmarked).await;
     run("job-rollout --yes", RefusedWithoutMark).await;
     let api = cluster.target().api(&agent.info().name);
-    let mark = json!({ "Name": "rehearse-faults-global" });
+    let mut mark = json!({ "Name": "rehearse-faults-global", "Description": "servers 5e1f0c3a" });
+    api.post_value("namespace", &mark).await.unwrap();
+    run("job-rollout --yes", RefusedWithOtherMark).await;
+    mark["Description"] = json!(api.members().await.unwrap().members[0].tags["id"]);
     api.post_value("namespace", &mark).await.unwrap();
 
     run("job-rollout own.hcl --yes", Unbound).await;

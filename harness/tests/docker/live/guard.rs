@@ -6,7 +6,7 @@ use super::AWS;
 use super::machines::Machines;
 use super::team::{FAULTS, until};
 
-const MARK: &str = "nomad namespace apply rehearse-faults-europe";
+const MARK: &str = "nomad namespace apply -description 'servers ";
 
 /// Leaves the cluster marked.
 pub async fn a_fault_needs_the_mark_and_a_dry_run(machines: &Machines) {
@@ -26,7 +26,10 @@ pub async fn a_fault_needs_the_mark_and_a_dry_run(machines: &Machines) {
         machines.expect(&format!("{line} --yes"), 2, &[MARK]).await;
     }
 
-    machines.expect(MARK, 0, &[]).await;
+    let refused = machines.command(&format!("{drain} --yes"));
+    let (_, _, err) = machines.sandbox.texts(refused).await;
+    let hint = err[err.find(MARK).expect(&err)..].lines().next();
+    machines.expect(hint.unwrap(), 0, &[]).await;
     let other_agent = terminate.replace("client-1", "client-2");
     let other_fault = terminate.replace("terminate", "stop");
     for line in [drain, &other_agent, &other_fault] {

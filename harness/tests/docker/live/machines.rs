@@ -89,7 +89,11 @@ impl Machines {
 
     pub async fn mark(&self, region: &str) {
         let name = format!("rehearse-faults-{region}");
-        self.put("namespace", json!({ "Name": name })).await;
+        let members = self.get("agent/members").await;
+        let servers = members["Members"].as_array().unwrap().iter();
+        let ids = Vec::from_iter(servers.map(|server| server["Tags"]["id"].as_str().unwrap()));
+        let mark = json!({ "Name": name, "Description": ids.join(" ") });
+        self.put("namespace", mark).await;
     }
 
     /// Removes the machines. The operator's folder stays.

@@ -7,6 +7,7 @@ use rehearse_cluster::local::{LocalCluster, StateRoot};
 use rehearse_nomad::client::{Api, Query};
 use rehearse_nomad::poll::{PollOutcome, eventually};
 use rehearse_nomad::target::Target as _;
+use rehearse_scenario::guard::FaultMark;
 use rehearse_scenario::report::Verdict;
 use serde_json::{Value, json};
 
@@ -22,6 +23,7 @@ crate::tests! {
 }
 
 const SECRET: &str = "Open-Sesame-42";
+const MARK: &str = "rehearse-faults-north";
 
 /// Returns a job with further lines for itself and its group.
 fn job(id: &str, of_job: &str, of_group: &str) -> String {
@@ -88,7 +90,12 @@ async fn wait_for(api: &Api, path: &str, least: usize) {
         .unwrap();
 }
 
-/// Runs jobs, and returns the path of a snapshot.
+async fn why_unmarked(api: &Api) -> Option<String> {
+    let unmarked = FaultMark::of_region("north").missing(api).await.unwrap();
+    unmarked.map(|unmarked| unmarked.why)
+}
+
+/// Runs jobs, marks the cluster for faults, and returns the path of a snapshot.
 async fn production(sandbox: &Sandbox, name: &str, nomad: &str, jobs: &[String]) -> String {
     let (_, api) = up(sandbox, name, nomad, &["--clients=1", "--region=north"]).await;
     api.post_value("var/db", &json!({ "Items": { "password": SECRET } }))
@@ -100,6 +107,11 @@ async fn production(sandbox: &Sandbox, name: &str, nomad: &str, jobs: &[String])
             .unwrap();
     }
     wait_for(&api, "allocations", jobs.len()).await;
+    let servers = api.members().await.unwrap().members;
+    let mark = json!({ "Name": MARK, "Description": servers[0].tags["id"] });
+    api.post_value("namespace", &mark).await.unwrap();
+    assert_eq!(why_unmarked(&api).await, None);
+
     let path = sandbox.folder.path().join("production.snap");
     std::fs::write(&path, api.snapshot().await.unwrap()).unwrap();
     sandbox.run_ok(&["down", name]).await;
@@ -130,6 +142,10 @@ async fn nomad_itself_runs_no_task_of_a_snapshot_and_has_no_way_out() {
             .unwrap()
             .value["Items"]["password"],
         SECRET
+    );
+    assert_eq!(
+        why_unmarked(&api).await,
+        Some(format!("the namespace `{MARK}` names none of its servers"))
     );
     let allocations = count(&api, "allocations").await;
     // Each time that it is due, the servers create a job.
