@@ -85,6 +85,15 @@ resource "aws_iam_role_policy_attachment" "session_manager" {
   policy_arn = "arn:${data.aws_partition.current.partition}:iam::aws:policy/AmazonSSMManagedInstanceCore"
 }
 
+resource "aws_iam_role_policy_attachment" "added" {
+  for_each = merge([
+    for roles, arns in var.iam_policies : { for arn in arns : "${roles} ${arn}" => { role = trimsuffix(roles, "s"), arn = arn } }
+  ]...)
+
+  role       = aws_iam_role.agent[each.value.role].name
+  policy_arn = each.value.arn
+}
+
 resource "aws_iam_instance_profile" "agent" {
   for_each = aws_iam_role.agent
 

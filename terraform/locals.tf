@@ -42,6 +42,13 @@ locals {
     },
   )
 
+  # For each agent, those of its role and then its own.
+  agent_settings = {
+    for name in keys(local.agent_config) : name => [
+      for key in ["${split("-", name)[0]}s", name] : var.agent_settings[key] if contains(keys(var.agent_settings), key)
+    ]
+  }
+
   user_data = {
     for name, config in local.agent_config : name => templatefile("${path.module}/templates/boot.sh.tpl", {
       role         = contains(keys(local.servers), name) ? "server" : "client"
@@ -54,6 +61,7 @@ locals {
       releases_url = var.releases_url
       release_key  = file("${path.module}/templates/hashicorp.asc")
       agent_config = config
+      settings     = local.agent_settings[name]
       docker       = var.docker
       cni_version  = local.cni_version
       cni_sha256   = local.cni_sha256[var.architecture]

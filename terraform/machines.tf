@@ -58,7 +58,7 @@ resource "aws_instance" "server" {
 
     precondition {
       condition     = length(local.user_data[each.key]) <= 16384
-      error_message = "AWS allows at most 16 KiB of user data."
+      error_message = "AWS allows at most 16 KiB of user data. Shorten `agent_settings`."
     }
   }
 
@@ -68,6 +68,7 @@ resource "aws_instance" "server" {
 
     # The first boot needs these.
     aws_iam_role_policy.agent,
+    aws_iam_role_policy_attachment.added,
     aws_route.internet,
     aws_route_table_association.zone,
     aws_ssm_parameter.secret,
@@ -112,7 +113,7 @@ resource "aws_instance" "client" {
 
     precondition {
       condition     = length(local.user_data[each.key]) <= 16384
-      error_message = "AWS allows at most 16 KiB of user data."
+      error_message = "AWS allows at most 16 KiB of user data. Shorten `agent_settings`."
     }
   }
 
@@ -121,6 +122,7 @@ resource "aws_instance" "client" {
 
     # The first boot needs these.
     aws_iam_role_policy.agent,
+    aws_iam_role_policy_attachment.added,
     aws_route.internet,
     aws_route_table_association.zone,
     aws_ssm_parameter.secret,

@@ -1,4 +1,4 @@
-# A state that has these resources without an index keeps them.
+# A state that has these resources at their earlier addresses keeps them.
 
 moved {
   from = aws_vpc.cluster
@@ -23,4 +23,9 @@ moved {
 moved {
   from = aws_route.internet
   to   = aws_route.internet[0]
+}
+
+moved {
+  from = aws_ssm_parameter.secret["server/snapshot-token"]
+  to   = aws_ssm_parameter.snapshot_token[0]
 }

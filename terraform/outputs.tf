@@ -5,11 +5,22 @@ locals {
   environment = <<-EOT
     export NOMAD_ADDR=https://${var.load_balancer ? aws_lb.api[0].dns_name : aws_instance.server["server-1"].public_ip}:4646
     export NOMAD_TLS_SERVER_NAME=server.${var.nomad_region}.nomad
-    export NOMAD_CACERT=${abspath("${local.pki}/ca/nomad-agent-ca.pem")}
-    export NOMAD_CLIENT_CERT=${abspath("${local.pki}/cli/${var.nomad_region}-cli-nomad.pem")}
-    export NOMAD_CLIENT_KEY=${abspath("${local.pki}/cli/${var.nomad_region}-cli-nomad-key.pem")}
-    export NOMAD_TOKEN=$(cat ${abspath("${local.pki}/bootstrap.token")})
+    export NOMAD_CACERT=${local.quoted.ca}
+    export NOMAD_CLIENT_CERT=${local.quoted.cert}
+    export NOMAD_CLIENT_KEY=${local.quoted.key}
+    export NOMAD_TOKEN="$(cat ${local.quoted.token})"
   EOT
+
+  paths = {
+    pki            = abspath(local.pki)
+    ca             = abspath(local.ca_file)
+    cert           = abspath("${local.pki}/cli/${var.nomad_region}-cli-nomad.pem")
+    key            = abspath("${local.pki}/cli/${var.nomad_region}-cli-nomad-key.pem")
+    token          = abspath("${local.pki}/bootstrap.token")
+    snapshot_token = abspath(local.snapshot_token_file)
+  }
+  # Each path as one word of a shell.
+  quoted = { for name, path in local.paths : name => "'${replace(path, "'", "'\\''")}'" }
 
   # A machine keeps the user data of its first boot until scripts/roll.sh replaces it, whatever the variables say now.
   agents = {
@@ -49,17 +60,17 @@ output "nomad_addr" {
 
 output "ca_file" {
   description = "Path of the certificate authority's certificate, on your machine."
-  value       = abspath("${local.pki}/ca/nomad-agent-ca.pem")
+  value       = local.paths.ca
 }
 
 output "cert_file" {
   description = "Path of your client certificate, on your machine."
-  value       = abspath("${local.pki}/cli/${var.nomad_region}-cli-nomad.pem")
+  value       = local.paths.cert
 }
 
 output "key_file" {
   description = "Path of the key of `cert_file`, on your machine."
-  value       = abspath("${local.pki}/cli/${var.nomad_region}-cli-nomad-key.pem")
+  value       = local.paths.key
 }
 
 output "environment" {
@@ -74,16 +85,25 @@ output "tls_server_name" {
 
 output "token_file" {
   description = "Path of the management token that scripts/bootstrap-acl.sh creates, on your machine."
-  value       = abspath("${local.pki}/bootstrap.token")
+  value       = local.paths.token
 }
 
 output "snapshot_token_file" {
   description = "Path of the token with which servers save snapshots, on your machine. Empty without `snapshots`."
-  value       = var.snapshots == null ? "" : abspath(local.snapshot_token)
+  value       = var.snapshots == null ? "" : local.paths.snapshot_token
+}
+
+output "snapshot_token_command" {
+  description = "Shell command that gives the servers the token in `snapshot_token_file`. scripts/bootstrap-acl.sh runs it."
+  value = var.snapshots == null ? "" : join(" ", [
+    "aws ssm put-parameter --overwrite --region ${var.aws_region} --name ${local.snapshot_token_parameter}",
+    "--description '${local.with_value}' --type SecureString --key-id ${local.secrets_key}",
+    "--value file://${local.quoted.snapshot_token}",
+  ])
 }
 
 output "mark_command" {
-  description = "Shell commands that set or remove the mark of `allow_faults`. scripts/bootstrap-acl.sh runs them."
+  description = "Shell commands that set or remove the mark of `allow_faults`. scripts/bootstrap-acl.sh and scripts/roll.sh run them."
   value       = local.mark_command
 }
 

@@ -99,6 +99,32 @@ variable "docker" {
   nullable    = false
 }
 
+variable "agent_settings" {
+  description = <<-EOT
+    Additions for all `servers`, all `clients`, or one agent such as `client-2`, which gets those of its role first. They
+    are part of the user data, so they must not contain secrets.
+      config                  Nomad's configuration, as HCL. It overrides ours.
+      setup                   Bash commands that run as root before Nomad starts.
+      host_network_uses_role  Whether root in a container with `network_mode = "host"` may use the machine's role.
+  EOT
+  type = map(object({
+    config                 = optional(string, "")
+    setup                  = optional(string, "")
+    host_network_uses_role = optional(bool, false)
+  }))
+  default  = {}
+  nullable = false
+
+  validation {
+    condition     = alltrue([for name in keys(var.agent_settings) : contains(concat(["servers", "clients"], keys(local.servers), keys(local.clients)), name)])
+    error_message = "Use `servers`, `clients`, or the name of an agent of this cluster, e.g. client-1."
+  }
+  validation {
+    condition     = alltrue([for settings in values(var.agent_settings) : !contains(split("\n", settings.config), "NOMAD_HCL")])
+    error_message = "No line of `config` may be NOMAD_HCL, which ends the file in the boot script."
+  }
+}
+
 variable "load_balancer" {
   description = "Whether the API gets an address that survives a server: a Network Load Balancer, open to `operator_cidrs`."
   type        = bool
@@ -322,6 +348,22 @@ variable "task_ports" {
   validation {
     condition     = alltrue([for cidr in flatten(values(var.task_ports)[*].cidrs) : can(cidrhost(cidr, 0)) && !strcontains(cidr, ":")])
     error_message = "Use IPv4 networks in CIDR notation for `cidrs`, e.g. [\"198.51.100.7/32\"]."
+  }
+}
+
+variable "iam_policies" {
+  description = "ARNs of further IAM policies for the roles of the `servers` and the `clients`. Other parameters of Parameter Store stay denied."
+  type        = map(set(string))
+  default     = {}
+  nullable    = false
+
+  validation {
+    condition     = alltrue([for role in keys(var.iam_policies) : contains(["servers", "clients"], role)])
+    error_message = "Use `servers` or `clients`. All machines of a role have the same permissions."
+  }
+  validation {
+    condition     = alltrue([for arns in values(var.iam_policies) : alltrue([for arn in arns : can(regex("^arn:[a-z-]+:iam::[^:]+:policy/", arn))])])
+    error_message = "Use the ARNs of policies, e.g. arn:aws:iam::aws:policy/AmazonEC2ContainerRegistryReadOnly."
   }
 }
 

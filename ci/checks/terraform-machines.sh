@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Runs terraform/ on the test machines, with real systemd and Nomad. Checks who reaches the metadata service, and that
-# `allow_faults` sets and removes its mark. The service is a mock, in a network that has no way out. Needs root.
+# Runs terraform/ on the test machines, with real systemd and Nomad. Checks who reaches the metadata service, that
+# `agent_settings` take effect, and that `allow_faults` sets and removes its mark. The service is a mock, in a network
+# that has no way out. Needs root.
 #
 #   ci/checks/terraform-machines.sh REHEARSE   the path of the command, which creates the certificates
 set -euo pipefail
@@ -10,6 +11,10 @@ cd "$(dirname "$0")/../.."
 install_if_missing aws awscli
 python=$(ci/machines.sh) terraform=$(ci/terraform.sh) nomad=$(ci/nomad.sh) work=$(mktemp -d)
 metadata=169.254.169.254
+settings='{
+  clients  = { config = "client { node_class = \"large\"\nnode_pool = \"all-clients\" }" }
+  client-1 = { config = "client { node_pool = \"storage\"\nhost_volume \"data\" { path = \"/srv/data\" } }", setup = "mkdir -p /srv/data" }
+}'
 
 fail() {
   echo "error: $1" >&2
@@ -18,7 +23,7 @@ fail() {
 
 coproc MACHINES {
   exec "$python" harness/tests/machines/machines.py terraform "$work" --rehearse "$rehearse" \
-    -var server_count=1 -var client_count=1 -var allow_faults=true
+    -var server_count=1 -var client_count=1 -var allow_faults=true -var "agent_settings=$settings"
 }
 started=("$MACHINES_PID")
 trap 'kill "${started[@]}"; wait; rm -rf --one-file-system "$work"' EXIT
@@ -37,6 +42,14 @@ on_client() {
   python3 -c 'import json, sys; print(json.dumps({"on": [1], "script": sys.argv[1]}))' "$1" >&4
   read -r response <&3
   python3 -c 'import json, sys; print(json.loads(sys.argv[1])[0])' "$response"
+}
+
+# from_nomad PATH EXPRESSION: prints the items of a Python expression, in which `it` is the response of Nomad's API.
+from_nomad() {
+  local response
+  printf '{"nomad": "%s"}\n' "$1" >&4
+  read -r response <&3
+  python3 -c "import json, sys; it = json.loads(sys.argv[1]); print(*($2))" "$response"
 }
 
 # wait_for SCRIPT: waits until it succeeds on the client.
@@ -73,6 +86,10 @@ reached_by() {
   echo "ok: $2, the metadata service answers: $1"
 }
 
+node=$(from_nomad "node/$(from_nomad nodes '[it[0]["ID"]]')" '[it["NodeClass"], it["NodePool"], *it["HostVolumes"]]')
+[ "$node" = "large storage data" ] || fail "the client's class, pool and volumes are \`$node\`"
+echo "ok: the client has the settings of its role, and its own override them"
+
 [ -z "$("${operator[@]}" ip route show default)" ] || fail "the network of the machines has a way out"
 "${operator[@]}" ip address add "$metadata/32" dev lo
 mkdir ../metadata
@@ -99,10 +116,8 @@ apply() {
 
 # namespaces_are NAMES WHEN
 namespaces_are() {
-  local response seen
-  echo '{"nomad": "namespaces"}' >&4
-  read -r response <&3
-  seen=$(python3 -c 'import json, sys; print(*(one["Name"] for one in json.loads(sys.argv[1])))' "$response")
+  local seen
+  seen=$(from_nomad namespaces 'one["Name"] for one in it')
   [ "$seen" = "$1" ] || fail "$2, the namespaces should be \`$1\`, but are \`$seen\`"
   echo "ok: $2, the namespaces are: $1"
 }
@@ -116,3 +131,7 @@ apply false || fail "$(cat ../log)"
 namespaces_are default "with allow_faults = false"
 apply true || fail "$(cat ../log)"
 namespaces_are "default rehearse-faults-global" "with allow_faults = true"
+
+named=$(from_nomad namespace/rehearse-faults-global '[it["Description"]]')
+[ "$named" = "servers $(from_nomad agent/members '[it["Members"][0]["Tags"]["id"][:8]]')" ] || fail "the mark names \`$named\`"
+echo "ok: the mark names the server"

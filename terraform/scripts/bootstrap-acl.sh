@@ -1,6 +1,6 @@
 #!/bin/bash
-# Creates the cluster's first management token, and sets or removes the mark of `allow_faults`. Run it on your machine,
-# after `terraform apply`, in the folder of the configuration:
+# Creates the cluster's first management token and the token for snapshots, and sets or removes the mark of
+# `allow_faults`. Run it on your machine, after `terraform apply`, in the folder of the configuration:
 #
 #   scripts/bootstrap-acl.sh
 #
@@ -15,6 +15,9 @@ die() {
   exit 1
 }
 
+KEY="$(output key_file)"
+[ -r "$KEY" ] || die "cannot read $KEY. If that is a path of another checkout, run: terraform apply -refresh-only"
+
 TOKEN_FILE="$(output token_file)"
 NAME="$(output tls_server_name)"
 ADDRESS="$(output nomad_addr)"
@@ -27,7 +30,7 @@ call() {
   local method="$1" path="$2"
   shift 2
   curl --silent --show-error --max-time 15 --request "$method" \
-    --cacert "$(output ca_file)" --cert "$(output cert_file)" --key "$(output key_file)" \
+    --cacert "$(output ca_file)" --cert "$(output cert_file)" --key "$KEY" \
     --connect-to "$NAME:4646:$HOST:4646" --write-out '\n%{http_code}' "$@" "https://$NAME:4646$path"
 }
 
@@ -65,9 +68,11 @@ SNAPSHOT_TOKEN_FILE="$(output snapshot_token_file)"
 [ -n "$SNAPSHOT_TOKEN_FILE" ] || exit 0
 if [ -s "$SNAPSHOT_TOKEN_FILE" ]; then
   NOMAD_TOKEN="$(cat "$SNAPSHOT_TOKEN_FILE")" nomad acl token self > /dev/null ||
-    die "the cluster refuses the token in $SNAPSHOT_TOKEN_FILE: delete the file, increase pki_version, and run this again"
+    die "the cluster refuses the token in $SNAPSHOT_TOKEN_FILE: delete the file, and run this again"
 else
   SECRET="$(nomad acl token create -name snapshots -type management -t '{{.SecretID}}')"
   printf %s "$SECRET" > "$SNAPSHOT_TOKEN_FILE"
-  echo "next: terraform apply, which gives the servers their token for snapshots"
 fi
+STORE_COMMAND="$(output snapshot_token_command)" || die "run terraform apply first"
+sh -c "$STORE_COMMAND" > /dev/null
+echo "done: the servers have their token for snapshots"

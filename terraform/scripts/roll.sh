@@ -10,6 +10,9 @@
 # that wait and that check. Each wait ends after TIMEOUT seconds (900). The script stops if Terraform would change
 # anything else.
 #
+# A machine that you name may be dead or hung. Such machines are replaced first, and are not drained. All others must be
+# healthy, and so must a majority of the servers.
+#
 # A new server starts with an empty disk and copies the data from the others. Autopilot removes the old server from
 # Raft when it is reported as failed (after 40 to 50 s).
 set -euo pipefail
@@ -25,6 +28,9 @@ NAME="$(output tls_server_name)"
 CA="$(output ca_file)" CERT="$(output cert_file)" KEY="$(output key_file)"
 TOKEN_FILE="$(output token_file)"
 LIMIT="${TIMEOUT:-900}"
+for file in "$CA" "$CERT" "$KEY" "$TOKEN_FILE"; do
+  [ -r "$file" ] || die "cannot read $file. If that is a path of another checkout, run: terraform apply -refresh-only"
+done
 
 agents() { terraform output -json cluster | python3 -c '
 import json, sys
@@ -34,42 +40,65 @@ for name, agent in sorted(json.load(sys.stdin)["agents"].items()):
         print(name, agent["private_ip"], agent["public_ip"])
 ' "$1"; }
 
-# get PATH: prints the answer of the first server that returns 200.
+# get PATH: prints the answer of the first server that has one. Autopilot's has the status 429 if a server is unhealthy.
 get() {
-  local public
+  local public reply
   while read -r _ _ public; do
-    printf 'header = "X-Nomad-Token: %s"\n' "$(cat "$TOKEN_FILE")" |
-      curl --silent --fail --max-time 10 --cacert "$CA" --cert "$CERT" --key "$KEY" --config - \
-        --connect-to "$NAME:4646:$public:4646" "https://$NAME:4646$1" && return 0
+    [ -n "$public" ] || continue # A stopped machine has no address.
+    reply="$(printf 'header = "X-Nomad-Token: %s"\n' "$(cat "$TOKEN_FILE")" |
+      curl --silent --max-time 10 --cacert "$CA" --cert "$CERT" --key "$KEY" --config - --write-out '\n%{http_code}' \
+        --connect-to "$NAME:4646:$public:4646" "https://$NAME:4646$1")" || continue
+    case "$reply" in
+      *$'\n'200 | \{*$'\n'429)
+        printf '%s\n' "${reply%$'\n'*}"
+        return 0
+        ;;
+    esac
   done < <(agents server)
   return 1
 }
 
-# healthy: succeeds if the healthy voters are exactly the servers in Terraform's state, and each client is a ready
-# node. Compares addresses, because Nomad may report a replaced machine as alive for half a minute.
-healthy() {
+# unhealthy: prints each server of Terraform's state that is no healthy voter, the address of each other server that Raft
+# still has, and each client that is no ready node. Compares addresses, because Nomad may report a replaced machine as
+# alive for half a minute. Fails if the healthy servers are no majority.
+unhealthy() {
   get /v1/operator/autopilot/health > "$WORK/health" && get /v1/nodes > "$WORK/nodes" || return 1
-  agents server > "$WORK/servers" && agents client > "$WORK/clients"
+  agents server > "$WORK/servers" && agents client > "$WORK/clients" || return 1
   (cd "$WORK" && python3 -c '
 import json, sys
-def addresses(file):
-    return {line.split()[1] for line in open(file)}
-health, nodes = json.load(open("health")), json.load(open("nodes"))
-servers = health.get("Servers") or []
-voters = {s["Address"].split(":")[0] for s in servers if s["Healthy"] and s["Voter"]}
-ready = {n["Address"] for n in nodes if n["Status"] == "ready"}
-healthy = health["Healthy"] and len(servers) == len(voters) and voters == addresses("servers")
-sys.exit(0 if healthy and addresses("clients") <= ready else 1)
+def names_by_address(file: str) -> dict[str, str]:
+    return {line.split()[1]: line.split()[0] for line in open(file)}
+servers, clients = names_by_address("servers"), names_by_address("clients")
+peers = json.load(open("health")).get("Servers") or []
+listed = {peer["Address"].split(":")[0] for peer in peers}
+failing = {peer["Address"].split(":")[0] for peer in peers if not (peer["Healthy"] and peer["Voter"])}
+voters = (listed - failing) & servers.keys()
+ready = {node["Address"] for node in json.load(open("nodes")) if node["Status"] == "ready"}
+for address in sorted((listed | servers.keys()) - voters):
+    print(servers.get(address, address))
+for address in sorted(clients.keys() - ready):
+    print(clients[address])
+sys.exit(0 if 2 * len(voters) > len(servers) else 1)
 ')
 }
 
+# wait_until_healthy WHEN [AGENTS]: these agents, one on each line, may be unhealthy. Sets BROKEN to those that are.
 wait_until_healthy() {
-  local deadline=$((SECONDS + LIMIT))
-  until healthy; do
-    [ "$SECONDS" -lt "$deadline" ] || die "$1: the cluster is not healthy after $LIMIT s, so no more machines are changed"
+  local deadline=$((SECONDS + LIMIT)) others problem
+  while true; do
+    problem="no majority of healthy servers has answered"
+    if BROKEN="$(unhealthy)"; then
+      others="$(without "${2:-}" <<< "$BROKEN")"
+      [ -n "$others" ] || return 0
+      problem="not healthy: ${others//$'\n'/ }"
+    fi
+    [ "$SECONDS" -lt "$deadline" ] || die "$1: the cluster is not healthy after $LIMIT s, so no more machines are changed ($problem)"
     sleep 5
   done
 }
+
+# without LINES: copies the other lines of standard input.
+without() { grep -vxF -e "$1" || true; }
 
 # plan OPTION...: saves a plan, and prints the actions and the address of each change. With -target, it would still
 # change all that the target needs.
@@ -131,19 +160,23 @@ Save what you need from /opt/nomad/data/alloc on its machine. Then run: DISCARD_
   done
 }
 
-# node_of CLIENT: prints its node ID. A replaced machine may still be listed under the same name.
+# node_of CLIENT: prints its node ID, if it has ever joined. A replaced machine may still be listed under the same name.
 node_of() {
   python3 -c '
 import json, sys
-print(next(n["ID"] for n in json.load(sys.stdin) if n["Address"] == sys.argv[1] and n["Status"] == "ready"))
+nodes = [node for node in json.load(sys.stdin) if node["Address"] == sys.argv[1]]
+if nodes:
+    print(max(nodes, key=lambda node: (node["Status"] == "ready", node["CreateIndex"]))["ID"])
 ' "$(awk -v name="$1" '$1 == name { print $2 }' "$WORK/clients")" < "$WORK/nodes"
 }
 
 # refuse_host_volumes CLIENT: a drain does not move them.
 refuse_host_volumes() {
-  local volumes
+  local node volumes
   [ "${DISCARD_DATA:-no}" != yes ] || return 0
-  volumes="$(get "/v1/node/$(node_of "$1")" | python3 -c '
+  node="$(node_of "$1")"
+  [ -n "$node" ] || return 0
+  volumes="$(get "/v1/node/$node" | python3 -c '
 import json, sys
 print(*json.load(sys.stdin).get("HostVolumes") or {}, sep=", ")
 ')"
@@ -151,17 +184,17 @@ print(*json.load(sys.stdin).get("HostVolumes") or {}, sep=", ")
 Save their data. Then run: DISCARD_DATA=yes $0 ${AGAIN:-$1}"
 }
 
-# operate ARGUMENT...: runs `nomad` with the cluster's address and token.
+# operate COMMAND...: runs it with the cluster's address and token.
 operate() (
   eval "$(output environment)"
-  nomad "$@"
+  "$@"
 )
 
 # drain CLIENT: moves its tasks to other clients.
 drain() (
   umask 077 # The lists of allocations contain jobs, which may contain secrets.
   node="$(node_of "$1")"
-  operate node drain -enable -yes -deadline "${DRAIN_DEADLINE:-10m}" "$node"
+  operate nomad node drain -enable -yes -deadline "${DRAIN_DEADLINE:-10m}" "$node"
   [ "${DISCARD_DATA:-no}" = yes ] || wait_until_moved "$1"
 )
 
@@ -183,7 +216,7 @@ print(json.dumps([agent["instance_id"] for agent in json.load(sys.stdin)["agents
   # Otherwise tasks would move to a client that is drained next.
   for client in $surplus; do
     node="$(node_of "$client")"
-    operate node eligibility -disable "$node"
+    operate nomad node eligibility -disable "$node"
   done
   for client in $surplus; do
     echo "draining $client"
@@ -204,8 +237,8 @@ if [ "$*" = surplus ]; then
 fi
 
 case "$1" in
-  servers | clients) LIST="$(agents "${1%s}" | cut -d ' ' -f 1)" ;;
-  *) LIST="$(printf '%s\n' "$@")" ;;
+  servers | clients) LIST="$(agents "${1%s}" | cut -d ' ' -f 1)" NAMED="" ;;
+  *) LIST="$(printf '%s\n' "$@")" NAMED="$LIST" ;;
 esac
 for agent in $LIST; do
   grep -q "^$agent " <<< "$ALL" || die "there is no agent \`$agent\`. The cluster has: $(cut -d ' ' -f 1 <<< "$ALL" | tr '\n' ' ')"
@@ -215,19 +248,26 @@ for agent in $LIST; do
   fi
 done
 
-wait_until_healthy "before the first replacement"
+wait_until_healthy "before the first replacement" "$NAMED"
 LEADER="$(get /v1/status/leader | tr -d '"' | cut -d : -f 1)"
 LEADING="$(awk -v ip="$LEADER" '$2 == ip { print $1 }' <<< "$ALL")"
-LIST="$(grep -vx "$LEADING" <<< "$LIST" || true) $(grep -x "$LEADING" <<< "$LIST" || true)"
+LEFT="$(without "$LEADING" <<< "$LIST"; grep -x "$LEADING" <<< "$LIST" || true)"
 
-for agent in $LIST; do
+while [ -n "$LEFT" ]; do
+  # Nomad needs up to a minute to notice a dead machine, so one may join the broken ones at any time.
+  agent="$(head -n 1 <<< "${BROKEN:-$LEFT}")"
+  LEFT="$(without "$agent" <<< "$LEFT")" NAMED="$(without "$agent" <<< "$NAMED")"
   echo "replacing $agent"
   plan_replacement "$agent"
   if [ "${agent%-*}" = client ]; then
     refuse_host_volumes "$agent"
-    drain "$agent"
+    grep -qx "$agent" <<< "$BROKEN" || drain "$agent"
   fi
   terraform apply -input=false "$WORK/plan"
-  wait_until_healthy "after replacing $agent"
+  wait_until_healthy "after replacing $agent" "$NAMED"
+  # The mark names the servers, and would end with the last of them. The cluster's address may be that of a broken one.
+  if [ "${agent%-*}" = server ] && ! grep -q ^server <<< "$BROKEN"; then
+    operate sh -c "$(output mark_command)"
+  fi
 done
 echo "done: $(wc -w <<< "$LIST") replaced"

@@ -122,6 +122,7 @@ UNIT
 
 %{ endif ~}
 %{ if role == "client" && docker ~}
+%{ if !anytrue(settings[*].host_network_uses_role) ~}
 # To those rules, root of a container in the host's network looks like root of the machine. Each container is a scope.
 install -d -m 0755 /etc/systemd/system/docker-.scope.d
 place /etc/systemd/system/docker-.scope.d/protect-metadata.conf 0644 root << 'UNIT'
@@ -129,6 +130,7 @@ place /etc/systemd/system/docker-.scope.d/protect-metadata.conf 0644 root << 'UN
 IPAddressDeny=169.254.169.254
 UNIT
 
+%{ endif ~}
 (umask 022 && persist dnf install -y -q docker)
 systemctl enable --now docker.service
 
@@ -155,6 +157,20 @@ place ${file} 0600 "$OWNER" < "$WORK/secret"
 place /etc/nomad.d/nomad.hcl 0640 "$OWNER" << 'NOMAD_HCL'
 ${agent_config}NOMAD_HCL
 
+%{ for number, added in settings ~}
+%{ if added.setup != "" ~}
+(
+umask 022
+${added.setup}
+)
+%{ endif ~}
+%{ if added.config != "" ~}
+place /etc/nomad.d/settings-${number + 1}.hcl 0640 "$OWNER" << 'NOMAD_HCL'
+${added.config}
+NOMAD_HCL
+%{ endif ~}
+
+%{ endfor ~}
 %{ if role == "server" ~}
 GOSSIP="$(secret server/gossip)"
 place /etc/nomad.d/gossip.hcl 0600 "$OWNER" << GOSSIP_HCL

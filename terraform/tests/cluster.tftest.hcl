@@ -277,6 +277,46 @@ run "the_options_for_production_work_together" {
   }
 }
 
+run "an_agent_gets_the_settings_of_its_role_and_then_its_own" {
+  command = plan
+  variables {
+    agent_settings = {
+      clients  = { config = "client { node_class = \"all\" }", setup = "mkdir /srv/all" }
+      client-2 = { config = "client { node_class = \"own\" }", host_network_uses_role = true }
+    }
+    iam_policies = { clients = ["arn:aws:iam::aws:policy/service-role/AmazonEBSCSIDriverPolicy"] }
+  }
+
+  assert {
+    condition     = can(regex("(?s)mkdir /srv/all.*settings-1.hcl.*\"all\".*settings-2.hcl.*\"own\".*start nomad", local.user_data["client-2"]))
+    error_message = "Nomad reads its files in the order of their names, and must start after the setup"
+  }
+  assert {
+    condition = alltrue([
+      for name, text in local.user_data :
+      strcontains(text, "\"all\"") == startswith(name, "client") && strcontains(text, "\"own\"") == (name == "client-2")
+    ])
+    error_message = "no agent may get the settings of another"
+  }
+  assert {
+    condition     = alltrue([for name in keys(local.clients) : strcontains(local.user_data[name], "IPAddressDeny") == (name != "client-2")])
+    error_message = "containers may reach the metadata service only where that was asked for"
+  }
+  assert {
+    condition     = one(values(aws_iam_role_policy_attachment.added)).role == "rehearse-nomad-client"
+    error_message = "only the named role may get the policy"
+  }
+}
+
+run "additions_for_nobody_are_refused" {
+  command = plan
+  variables {
+    agent_settings = { client-4 = { config = "log_level = \"DEBUG\"" } }
+    iam_policies   = { client = ["arn:aws:iam::aws:policy/ReadOnlyAccess"] }
+  }
+  expect_failures = [var.agent_settings, var.iam_policies]
+}
+
 run "an_even_number_of_servers_is_refused" {
   command = plan
   variables {

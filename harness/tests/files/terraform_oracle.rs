@@ -137,7 +137,7 @@ fn without_resources(from: &Path, to: &Path) {
     copy(&from.join("templates"), &to.join("templates"));
     for entry in std::fs::read_dir(from).unwrap() {
         let path = entry.unwrap().path();
-        let has_locals_from_aws = ["kms.tf", "outputs.tf", "zones.tf"]
+        let has_locals_from_aws = ["authority.tf", "kms.tf", "outputs.tf", "zones.tf"]
             .iter()
             .any(|name| path.ends_with(name));
         if path.extension().is_some_and(|extension| extension == "tf") && !has_locals_from_aws {
@@ -177,6 +177,10 @@ fn the_user_data_of_the_projects_cluster_is_the_same_as_terraforms() {
             ("nomad_edition", "enterprise"),
             ("nomad_license_file", "x.hclic"),
             ("raw_exec", "true"),
+            (
+                "agent_settings",
+                r#"{ clients = { setup = "mkdir /a" }, client-2 = { config = "client {}", host_network_uses_role = true } }"#,
+            ),
         ],
         &[
             ("name", "other"),
@@ -190,7 +194,8 @@ fn the_user_data_of_the_projects_cluster_is_the_same_as_terraforms() {
         without_resources(&ours, scratch.path());
         let mut values = "operator_cidrs = [\"198.51.100.7/32\"]\n".to_owned();
         for (name, value) in variant {
-            values.push_str(&format!("{name} = \"{value}\"\n"));
+            let quote = if value.starts_with('{') { "" } else { "\"" };
+            values.push_str(&format!("{name} = {quote}{value}{quote}\n"));
         }
         std::fs::write(scratch.path().join("terraform.tfvars"), values).unwrap();
         let expected = terraform_outputs(scratch.path());
