@@ -82,6 +82,8 @@ pub(super) trait ExpectJson {
     fn must_be_as(&self, name: &str, expected: impl Serialize) -> ConformanceResult;
     /// It must be an object with this value under this key.
     fn must_have(&self, key: &str, expected: impl Serialize) -> ConformanceResult;
+    /// It must have no value under this key. Some builds of Nomad leave out an empty one, and others send it.
+    fn must_have_no(&self, key: &str) -> ConformanceResult;
     /// It must be an object with all these keys.
     fn must_have_keys(&self, keys: &[&str]) -> ConformanceResult;
     /// The same for an object that is large or has secrets: the error calls it `name`, and does not show it.
@@ -105,6 +107,18 @@ impl ExpectJson for Value {
 
     fn must_have(&self, key: &str, expected: impl Serialize) -> ConformanceResult {
         ensure!(self[key] == json!(expected), "got {self}")
+    }
+
+    fn must_have_no(&self, key: &str) -> ConformanceResult {
+        let empty = [
+            Value::Null,
+            json!(0),
+            json!(""),
+            json!(false),
+            json!([]),
+            json!({}),
+        ];
+        ensure!(empty.contains(&self[key]), "got {self}")
     }
 
     fn must_have_keys(&self, keys: &[&str]) -> ConformanceResult {
@@ -167,6 +181,15 @@ pub(super) fn moment(text: &Value) -> Result<OffsetDateTime, ConformanceFailure>
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_missing_field_and_its_empty_value_are_alike() {
+        let result = json!({ "StatusCode": 0, "Task": "", "Items": null, "Timestamp": 1 });
+        for key in ["StatusCode", "Task", "Items", "Missing"] {
+            assert_eq!(result.must_have_no(key), Ok(()));
+        }
+        assert!(result.must_have_no("Timestamp").is_err());
+    }
 
     #[test]
     fn checks_of_json_fail_with_what_they_saw() {

@@ -17,7 +17,7 @@ pub(super) const CASES: &[ConformanceCase] = &[
     law!(evaluations_are_listed_by_id_prefix),
     law!(all_evaluations_of_a_job_are_listed),
     law!(an_evaluations_allocations_are_listed),
-    law!(a_deregistration_is_an_evaluation_for_services),
+    law!(a_deregistration_is_an_evaluation),
     law!(an_evaluation_shows_what_could_not_be_placed),
     law!(a_batch_jobs_evaluation_is_of_its_type),
     law!(evaluations_are_listed_by_job_and_status).since(1, 2, 4),
@@ -103,12 +103,18 @@ async fn an_evaluations_allocations_are_listed(fixture: &Fixture) -> Conformance
     ensure!(its, "got {allocs}")
 }
 
-async fn a_deregistration_is_an_evaluation_for_services(fixture: &Fixture) -> ConformanceResult {
+async fn a_deregistration_is_an_evaluation(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::batch(fixture, "once", 0);
     fixture.evaluate(&job).await?;
     let reply = fixture.stop(&job).await?.value()?;
     let eval = fixture.wait_evaluated(&reply).await?;
-    eval.must_have("Type", "service")?;
+    // From 2.1.0 on, it has the type of its job (Nomad's pull request 28533).
+    let expected = if fixture.at_least(2, 1, 0) {
+        "batch"
+    } else {
+        "service"
+    };
+    eval.must_have("Type", expected)?;
     eval.must_have("TriggeredBy", "job-deregister")
 }
 

@@ -1,5 +1,6 @@
 //! Tasks that exit or fail, and how Nomad restarts and reschedules them.
 
+use rehearse_nomad::advisories::BATCH_JOB_RUNS_AGAIN;
 use serde_json::{Value, json};
 
 use super::answer::{Expect as _, ExpectJson as _, items, moment, texts};
@@ -117,6 +118,13 @@ async fn registering_the_same_batch_job_runs_nothing(fixture: &Fixture) -> Confo
     ended(fixture, &job, 1).await?;
     let eval = fixture.evaluate(&job).await?;
     eval.must_have("Status", "complete")?;
+    let is_new_version = fixture.read_job(&job).await?["Version"] != 0;
+    ensure!(
+        !(is_new_version && BATCH_JOB_RUNS_AGAIN.affects(&fixture.version)),
+        "a known bug of Nomad from {} on: {}",
+        BATCH_JOB_RUNS_AGAIN.since(),
+        BATCH_JOB_RUNS_AGAIN.what
+    )?;
     ended(fixture, &job, 1).await.map(drop)
 }
 

@@ -190,7 +190,7 @@ async fn checks_have_their_results(fixture: &Fixture) -> ConformanceResult {
     let alloc = started(fixture, &job).await?;
     let open = found(fixture, &alloc, "success").await?;
     open.must_have("Output", "nomad: tcp ok")?;
-    ensure!(open.get("StatusCode").is_none(), "got {open}")
+    open.must_have_no("StatusCode")
 }
 
 async fn a_deployment_waits_for_checks(fixture: &Fixture) -> ConformanceResult {

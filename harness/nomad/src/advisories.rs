@@ -36,8 +36,8 @@ pub struct Advisory {
     pub what: &'static str,
     /// The first release with the problem.
     first: Triple,
-    /// The first release without it.
-    fixed: Triple,
+    /// The first release without it, if one is known.
+    fixed: Option<Triple>,
     /// The releases that fix it in older minor versions, which only continue as Enterprise builds.
     enterprise: &'static [Triple],
 }
@@ -47,7 +47,7 @@ const fn fault(kind: AdvisoryKind, first: Triple, fixed: Triple, what: &'static 
         kind,
         what,
         first,
-        fixed,
+        fixed: Some(fixed),
         enterprise: &[],
     }
 }
@@ -63,7 +63,7 @@ const fn cve(
         kind: AdvisoryKind::Cve(number),
         what,
         first,
-        fixed,
+        fixed: Some(fixed),
         enterprise,
     }
 }
@@ -85,6 +85,16 @@ pub const CRASH_ON_OOM_SCORE: Advisory = fault(
     (1, 10, 4),
     "a client that is not root starts no `raw_exec` task if it may not reset `oom_score_adj`, as in a desktop session",
 );
+
+/// Seen on 2.1.1. The servers set the job's field `Placed` (Nomad's pull request 28643), and `SpecChanged` takes that for a
+/// change. The changelog does not mention it.
+pub const BATCH_JOB_RUNS_AGAIN: Advisory = Advisory {
+    kind: AdvisoryKind::Faulty,
+    what: "a finished batch job runs again when it is submitted again unchanged",
+    first: (2, 1, 0),
+    fixed: None,
+    enterprise: &[],
+};
 
 /// All known problems. Vulnerabilities are ordered by severity, the worst first.
 const ADVISORIES: &[Advisory] = &[
@@ -138,6 +148,7 @@ const ADVISORIES: &[Advisory] = &[
         (2, 0, 2),
         "requests for the node pool `all` are rejected, and the UI's pages for clients and topology do not open",
     ),
+    BATCH_JOB_RUNS_AGAIN,
     // The records of the next two say that Enterprise 2.1.0 is fixed, but the fixes are in the notes of 2.1.1.
     cve(
         "CVE-2026-119168",
@@ -241,24 +252,33 @@ impl Advisory {
         }
     }
 
-    /// Returns the first release after `version` without the problem; `None` if `version` does not have
-    /// it.
-    pub fn fixed_after(&self, version: &Version) -> Option<Version> {
+    /// Returns the first release with the problem.
+    pub const fn since(&self) -> Version {
+        let (major, minor, patch) = self.first;
+        Version::new(major, minor, patch)
+    }
+
+    /// Returns whether a release has the problem.
+    pub fn affects(&self, version: &Version) -> bool {
         let this = (version.major, version.minor, version.patch);
-        if this < self.first || this >= self.fixed {
-            return None;
-        }
+        let is_fixed_in_line = |&(major, minor, patch): &Triple| {
+            (major, minor) == (version.major, version.minor) && patch <= version.patch
+        };
+        this >= self.first
+            && self.fixed.is_none_or(|fixed| this < fixed)
+            && !(is_enterprise(version) && self.enterprise.iter().any(is_fixed_in_line))
+    }
+
+    /// Returns the first release after `version` without the problem; `None` if `version` does not have
+    /// it, or no fix is known.
+    pub fn fixed_after(&self, version: &Version) -> Option<Version> {
+        let fixed = self.fixed.filter(|_| self.affects(version))?;
         if !is_enterprise(version) {
-            return Some(release(self.fixed, false));
+            return Some(release(fixed, false));
         }
-        let line = (this.0, this.1);
-        for &(major, minor, patch) in self.enterprise {
-            if (major, minor) == line && patch <= version.patch {
-                return None;
-            }
-        }
+        let this = (version.major, version.minor, version.patch);
         let mut later = self.enterprise.iter().filter(|fixed| **fixed > this);
-        Some(release(*later.next().unwrap_or(&self.fixed), true))
+        Some(release(*later.next().unwrap_or(&fixed), true))
     }
 }
 
@@ -275,7 +295,14 @@ pub fn is_enterprise(version: &Version) -> bool {
     version.build.as_str().split('.').next() == Some(ENTERPRISE)
 }
 
-/// Returns the problems of a release whose kind is accepted by `of`.
+/// Returns all problems of a release.
+pub fn all_of(version: &Version) -> impl Iterator<Item = &'static Advisory> {
+    ADVISORIES
+        .iter()
+        .filter(|advisory| advisory.affects(version))
+}
+
+/// Returns the problems of a release that a later one fixes, and whose kind is accepted by `of`.
 pub fn of(version: &Version, of: impl Fn(AdvisoryKind) -> bool) -> Vec<&'static Advisory> {
     let known = ADVISORIES.iter().filter(|advisory| of(advisory.kind));
     let known = known.filter(|advisory| advisory.fixed_after(version).is_some());
@@ -311,7 +338,7 @@ pub fn newer_than_known(version: &Version) -> Option<String> {
     })
 }
 
-/// Returns warnings for a release: one sentence about its bugs and one about its vulnerabilities, if it
+/// Returns reasons to take a later release: one sentence about its bugs and one about its vulnerabilities, if it
 /// has any. For a release that is newer than all known ones, it says that they are unknown.
 pub fn cautions(version: &Version) -> Vec<String> {
     let unknown = newer_than_known(version)

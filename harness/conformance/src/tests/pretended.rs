@@ -15,11 +15,12 @@ use rehearse_nomad::target::{
 };
 use rehearse_nomad::tls::CertificateAuthority;
 use semver::Version;
+use serde_json::json;
 use tokio::net::TcpListener;
 
 use super::case;
 use crate::fixture::Fixture;
-use crate::{CaseVerdict, ConformanceOptions, cases, check};
+use crate::{CaseVerdict, ConformanceOptions, ConformanceResult, cases, check};
 
 const VERSION: Version = Version::new(1, 11, 3);
 
@@ -232,4 +233,46 @@ async fn a_law_about_a_second_server_does_not_apply_to_a_single_one() {
     let score = score.expect("no agent has ended");
     let why = "only with more than one server".to_owned();
     assert_eq!(score.outcomes[0].kept, CaseVerdict::Exempt { why });
+}
+
+/// Checks a law on a cluster of this version, in which a batch job has ended and has this version of its own.
+async fn with_ended_batch_job(law: &str, version: &str, job_version: u64) -> ConformanceResult {
+    let answer = move |uri: axum::http::Uri| async move {
+        let body = if uri.path().ends_with("/allocations") {
+            json!([{ "ClientStatus": "complete" }])
+        } else {
+            // The job, each reply to a write, and each evaluation.
+            json!({
+                "Version": job_version, "EvalID": "e",
+                "Status": "complete", "Type": "batch", "TriggeredBy": "job-deregister",
+            })
+        };
+        body.to_string()
+    };
+    let listener = TcpListener::bind(("127.0.0.1", 0)).await.unwrap();
+    let cluster = Pretended::at(&format!("http://{}", listener.local_addr().unwrap()));
+    tokio::spawn(axum::serve(listener, axum::Router::new().fallback(answer)).into_future());
+
+    let (agents, scale) = (AgentDirectory::of(&cluster), cluster.engine.time_scale);
+    let version = version.parse().unwrap();
+    let fixture = Fixture::new(agents, version, &cluster.options(), scale, "x".to_owned());
+    (case(law).check)(&fixture).await
+}
+
+#[tokio::test]
+async fn a_batch_job_that_gets_a_new_version_is_named_as_a_known_bug() {
+    let law = "registering_the_same_batch_job_runs_nothing";
+    let failure = with_ended_batch_job(law, "2.1.1", 1).await.unwrap_err();
+    assert_eq!(
+        failure.seen,
+        "a known bug of Nomad from 2.1.0 on: a finished batch job runs again when it is submitted again unchanged"
+    );
+    assert_eq!(with_ended_batch_job(law, "2.1.1", 0).await, Ok(()));
+}
+
+#[tokio::test]
+async fn a_deregistration_has_the_type_of_its_job_only_from_2_1_on() {
+    let law = "a_deregistration_is_an_evaluation";
+    assert_eq!(with_ended_batch_job(law, "2.1.0", 0).await, Ok(()));
+    assert!(with_ended_batch_job(law, "2.0.7", 0).await.is_err());
 }

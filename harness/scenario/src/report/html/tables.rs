@@ -91,10 +91,11 @@ pub(super) fn advisories(engine: &EngineInfo) -> String {
     };
 
     let mut items = Vec::from_iter(advisories::newer_than_known(&version));
-    for advisory in advisories::of(&version, |_| true) {
-        if let Some(fixed) = advisory.fixed_after(&version) {
-            items.push(format!("{}; fixed in {fixed}", advisory.named()));
-        }
+    for advisory in advisories::all_of(&version) {
+        items.push(match advisory.fixed_after(&version) {
+            Some(fixed) => format!("{}; fixed in {fixed}", advisory.named()),
+            None => format!("{}; no fix is known", advisory.named()),
+        });
     }
     let items = items.iter().map(|item| escaped_with_code(item));
     section(&format!("Advisories for Nomad {version}"), &list(items))

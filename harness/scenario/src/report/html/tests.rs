@@ -348,6 +348,8 @@ fn only_a_run_on_nomad_has_the_advisories_of_its_version() {
     ] {
         assert!(html.contains(part), "{part}");
     }
+    let open_bug = "submitted again unchanged; no fix is known";
+    assert!(page_of("2.1.1", false).contains(open_bug) && !html.contains(open_bug));
     assert!(page_of("99.0.0", false).contains("Nomad 99.0.0 is newer than"));
     assert!(!page_of("1.11.3", true).contains("Advisories"));
     assert!(!page_of("unknown", false).contains("Advisories"));

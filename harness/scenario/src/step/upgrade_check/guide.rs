@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use rehearse_jobspec::config::hcl::{self, Block};
+use rehearse_nomad::advisories::BATCH_JOB_RUNS_AGAIN;
 use rehearse_nomad::agent_config::{CLIENT_CONSUL_TOKEN, DOCKER_MODES, TEMPLATES_RESTRICTED};
 use rehearse_nomad::finding::RunFindingKind::{self, Doubt, Problem, Warning};
 use semver::Version;
@@ -381,6 +382,23 @@ const ROWS: &[Row] = &[
              and give that file with `--agent-config`",
         ),
     },
+    Row {
+        since: BATCH_JOB_RUNS_AGAIN.since(),
+        kind: Warning,
+        text: "has a known bug: a finished batch job runs again when it is submitted again unchanged. That concerns",
+        applies_to: Part::JobWithAdvice(
+            |job, upgrade| {
+                // The bug needs allocations, which a job that only creates others never has.
+                let is_parent = job.stored["Periodic"].is_object()
+                    || job.stored["ParameterizedJob"].is_object();
+                !BATCH_JOB_RUNS_AGAIN.affects(&upgrade.old)
+                    && BATCH_JOB_RUNS_AGAIN.affects(&upgrade.new)
+                    && job.stored["Type"] == "batch"
+                    && !is_parent
+            },
+            "Submit a batch job only when it is meant to run",
+        ),
+    },
 ];
 
 fn mentions(value: &Value, word: &str) -> bool {
@@ -564,6 +582,7 @@ mod tests {
         r#"{"TaskGroups":[{"Tasks":[{"Driver":"docker","Config":{"pid_mode":"host"}}]}]}"#,
         r#"{"TaskGroups":[{"Scaling":{}}]}"#,
         r#"{"TaskGroups":[{"Tasks":[{"Templates":[{"EmbeddedTmpl":"{{ key `a` }}"}]}]}]}"#,
+        r#"{"Type":"batch"}"#,
     ];
 
     fn findings(part: &Part, planted: &str, old: Version, new: Version) -> String {
@@ -670,6 +689,22 @@ mod tests {
                 Err(StepError::Inconclusive { .. }) => Inconclusive,
             };
             assert_eq!(verdict, expected, "{task} with `{config}`");
+        }
+    }
+
+    #[test]
+    fn an_upgrade_to_2_1_names_the_batch_jobs_that_would_run_again() {
+        for (job, is_named) in [
+            (r#"{"Type":"batch","Periodic":null}"#, true),
+            (r#"{"Type":"batch","Periodic":{}}"#, false),
+            (r#"{"Type":"batch","ParameterizedJob":{}}"#, false),
+            (r#"{"Type":"sysbatch"}"#, false),
+            (r#"{"Type":"service"}"#, false),
+        ] {
+            let (old, new) = (Version::new(1, 11, 3), Version::new(2, 1, 1));
+            let text = findings(&Part::Job(|_, _| true), job, old, new);
+            let names_them = text.contains("unchanged. That concerns jobs `web`");
+            assert_eq!(names_them, is_named, "{job}: {text}");
         }
     }
 
