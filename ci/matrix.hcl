@@ -26,7 +26,7 @@ cells "simulated-emulated" {
 cells "default" {
   when      = ["change"]
   engine    = "release"
-  versions  = ["2.0.5"]
+  versions  = ["2.1.1"]
   archs     = ["amd64"]
   scenarios = ["leader-failover", "job-rollout", "consul-agent-restarts", "vault-away"]
   options   = ["--consul", "--vault"]

@@ -14,7 +14,8 @@ crate::tests! {
     routes_to_all_private_networks_are_named_and_a_subnet_can_be_chosen: [Docker, Namespaces],
     a_tag_of_the_user_outlives_the_image_of_an_older_program: [Docker],
     root_in_an_ordinary_container_runs_nomad_itself: [Docker, Nomad, Machines],
-    the_default_release_is_replaced_only_by_a_newer_one_that_is_needed: [Agents],
+    the_default_release_is_2_1_1_also_for_what_needs_a_recent_one: [Agents],
+    a_kept_cluster_of_nomad_itself_keeps_its_version: [Agents, Nomad],
     a_running_cluster_names_the_version_that_a_job_needs: [Agents],
     a_session_in_which_nomad_itself_starts_no_task_makes_a_run_inconclusive: [Nightly, Namespaces, Versions],
     a_skip_that_the_options_show_starts_no_cluster: [Agents],
@@ -238,53 +239,24 @@ pub async fn cache_broken_release(folder: &Path, version: &str) {
     cache_release(folder, version, &folder.join("broken"));
 }
 
-/// Writes three scenarios, each of which needs a newer Nomad than 2.0.5 in another way.
-fn write_new_scenarios(folder: &Path) {
-    for (name, block) in [
-        ("needs", r#"needs { nomad = ">= 2.1" }"#),
-        ("submits", r#"submit { job = "new.nomad.hcl" }"#),
-        (
-            "configures",
-            "configure {\n on = leader\n set = { http_disable_http2 = \"true\" }\n}",
-        ),
-    ] {
-        let script = format!(
-            "scenario \"{name}\" {{\n description = \"a\"\n {block}\n expect \"leader\" {{ within = \"9s\" }}\n}}"
-        );
-        std::fs::write(folder.join(format!("{name}.scenario.hcl")), script).unwrap();
-    }
-}
-
 /// No release comes up here, so each command ends after its choice.
-async fn the_default_release_is_replaced_only_by_a_newer_one_that_is_needed() {
+async fn the_default_release_is_2_1_1_also_for_what_needs_a_recent_one() {
     let sandbox = Sandbox::without_docker().await;
     let folder = sandbox.folder.path();
-    let (default, newest) = (DEFAULT_VERSION.to_string(), release::newest().to_string());
-    for version in ["1.11.3", &default, &newest] {
+    for version in ["1.11.3", "2.0.5", "2.1.1"] {
         cache_broken_release(folder, version).await;
     }
     write_old_and_new_job(folder);
-    write_new_scenarios(folder);
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let empty_mirror = format!("http://{}", listener.local_addr().unwrap());
     tokio::spawn(axum::serve(listener, axum::Router::new()).into_future());
 
-    for (line, why_newer) in [
-        ("up --job old.nomad.hcl", None),
-        ("up --job new.nomad.hcl", Some("line 3 of new.nomad.hcl")),
-        (
-            "up --set http_disable_http2=true",
-            Some("`http_disable_http2`"),
-        ),
-        ("run job-rollout --job old.nomad.hcl", None),
-        (
-            "run job-rollout --job new.nomad.hcl",
-            Some("line 3 of new.nomad.hcl"),
-        ),
-        ("run needs.scenario.hcl", Some("needs Nomad >=2.1")),
-        ("run submits.scenario.hcl", Some("line 3 of job `new`")),
-        ("run configures.scenario.hcl", Some("`http_disable_http2`")),
-        ("job test new.nomad.hcl", Some("line 3 of new.nomad.hcl")),
+    for (line, expected) in [
+        ("up", "2.1.1"),
+        ("up --set http_disable_http2=true", "2.1.1"),
+        ("run job-rollout --job old.nomad.hcl", "2.1.1"),
+        ("job test new.nomad.hcl", "2.1.1"),
+        ("up --nomad-version 2.0.5", "2.0.5"),
     ] {
         let mut command = sandbox.rehearse();
         command
@@ -296,26 +268,48 @@ async fn the_default_release_is_replaced_only_by_a_newer_one_that_is_needed() {
         let (code, out, err) = sandbox.texts(command).await;
         assert_eq!(code, 20, "{line}: {out}{err}");
 
-        let expected = if why_newer.is_some() {
-            &newest
-        } else {
-            &default
-        };
         let engines = Vec::from_iter(err.lines().filter(|line| line.contains("engine: ")));
         assert!(
             matches!(engines[..], [only] if only.contains(expected)),
             "{line}: {err}"
         );
-        let note = err
-            .lines()
-            .find(|line| line.contains("instead of the default"));
-        assert_eq!(note.is_some(), why_newer.is_some(), "{line}: {err}");
-        assert!(
-            note.unwrap_or_default()
-                .contains(why_newer.unwrap_or_default()),
-            "{line}: {err}"
-        );
+        assert!(!err.contains("instead of the default"), "{line}: {err}");
     }
+}
+
+/// Its release is no longer the one that a command without options gets. That one would not start.
+async fn a_kept_cluster_of_nomad_itself_keeps_its_version() {
+    let sandbox = Sandbox::without_docker().await;
+    let folder = sandbox.folder.path();
+    let nomad = find::nomad().unwrap();
+    let printed = Command::new(&nomad).arg("version").output().await.unwrap();
+    let printed = String::from_utf8(printed.stdout).unwrap();
+    let version = printed.split_whitespace().nth(1).unwrap();
+    let version = version.trim_start_matches('v');
+    cache_broken_release(folder, &DEFAULT_VERSION.to_string()).await;
+    cache_release(folder, version, &nomad);
+    let run = async |line: &str| {
+        let mut command = sandbox.rehearse();
+        command
+            .args(line.split(' '))
+            .env("XDG_CACHE_HOME", folder.join("cache"))
+            .env("REHEARSE_ENGINE", "release");
+        let (code, out, err) = sandbox.texts(command).await;
+        assert_eq!(code, 0, "{line}: {out}{err}");
+        out
+    };
+
+    run(&format!(
+        "up --servers=1 --clients=1 --nomad-version={version}"
+    ))
+    .await;
+    run("stop").await;
+    run("start").await;
+    run("start --add-client").await;
+    let status = run("status").await;
+    run("down").await;
+    assert_eq!(status.matches(" eligible").count(), 2, "{status}");
+    assert!(status.contains(version), "{status}");
 }
 
 async fn a_running_cluster_names_the_version_that_a_job_needs() {

@@ -168,10 +168,10 @@ async fn wanted_release(
     if let Some(version) = &request.version {
         return from_release(context, request, version, reason).await;
     }
-    let Some(why) = context.why_newer else {
+    let newest = release::newest();
+    let Some(why) = context.why_newer.filter(|_| newest > DEFAULT_VERSION) else {
         return from_release(context, request, &DEFAULT_VERSION, reason).await;
     };
-    let newest = release::newest();
     context.progress.note(format!(
         "choosing Nomad {newest} instead of the default, {DEFAULT_VERSION}, because {why}"
     ));

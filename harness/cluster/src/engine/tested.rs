@@ -5,7 +5,7 @@ use rehearse_nomad::companion::Product;
 use semver::Version;
 
 /// The release that runs if the user names no Nomad, and nothing needs a newer one.
-pub const DEFAULT_VERSION: Version = Version::new(2, 0, 5);
+pub const DEFAULT_VERSION: Version = Version::new(2, 1, 1);
 
 /// All versions that the scenarios and the conformance suite have run with.
 pub(crate) const TESTED: &[Version] = &[
@@ -15,6 +15,7 @@ pub(crate) const TESTED: &[Version] = &[
     Version::new(1, 9, 7),
     Version::new(1, 11, 3),
     Version::new(2, 0, 5),
+    Version::new(2, 1, 1),
 ];
 
 /// Versions with which only the conformance suite has run.
