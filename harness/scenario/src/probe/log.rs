@@ -6,7 +6,6 @@ use std::time::SystemTime;
 
 use async_trait::async_trait;
 use regex::Regex;
-use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::target::Capability;
@@ -20,7 +19,7 @@ use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::pick::AgentSelector;
 use crate::step::{StepContext, fresh};
 
-pub(super) const LINES: usize = 10_000;
+pub(crate) const LINES: usize = 10_000;
 
 /// The time of a line of the log, as text or as JSON. Only in JSON does the zone have a colon.
 static TIME: LazyLock<Regex> = LazyLock::new(|| {
@@ -33,8 +32,8 @@ static TIME: LazyLock<Regex> = LazyLock::new(|| {
 pub(super) const WORD: Keyword<Condition> = Keyword {
     name: "log",
     about: "one of these agents of real Nomad has the text in the last 10,000 lines of its log. The scenario gets a new \
-            cluster; on an existing one, older lines count, too. A line from before the agent's last change does \
-            not count, except for `throughout` and `never`",
+            cluster; on an existing one, only lines from after the run began count. A line from before the agent's last \
+            change does not count, except for `throughout` and `never`",
     args: &[
         ArgumentSyntax::required("on", ArgumentType::Agents, "which agents"),
         ArgumentSyntax::required("contains", ArgumentType::Text, "the text"),
@@ -64,12 +63,12 @@ impl fmt::Display for Log {
 impl Probe for Log {
     async fn look(&self, context: &StepContext<'_>, _: &AgentDirectory) -> PollOutcome<String> {
         for agent in self.on.names() {
-            match context.target.logs(agent, LINES).await {
+            match context.log_of_run(agent).await {
                 Ok(log) if log.contains(&self.text) => {
                     return PollOutcome::Done(format!("`{agent}` has logged it"));
                 }
                 Ok(_) => {}
-                Err(error) => return PollOutcome::Silent(with_causes(&error)),
+                Err(why) => return PollOutcome::Silent(why),
             }
         }
         PollOutcome::NotYet("it was not logged".to_owned())
@@ -79,7 +78,7 @@ impl Probe for Log {
         let mut matches = Vec::new();
         for agent in self.on.names() {
             // Another of these agents may have the text.
-            let log = context.target.logs(agent, LINES).await.unwrap_or_default();
+            let log = context.log_of_run(agent).await.unwrap_or_default();
             let Some(position) = log.rfind(&self.text) else {
                 continue;
             };

@@ -163,6 +163,7 @@ async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest)
     context.inputs = inputs;
     context.bootstraps_itself = scenario.all_steps().into_iter().any(Step::bootstraps);
     context.watch_outputs_for(&scenario.all_steps());
+    context.mark_logs_for(&scenario.steps).await;
     let meter = LoadMeter::start(&context, &request.test);
     let everywhere = context.everywhere();
     let observed = context.in_all_namespaces(&everywhere);

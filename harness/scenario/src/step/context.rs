@@ -88,6 +88,8 @@ pub(super) struct SharedState {
     /// The jobs whose output a step searches, as the steps name them.
     pub searched_outputs: BTreeSet<String>,
     pub output_marks: BTreeMap<JobName, Vec<super::OutputMark>>,
+    /// The end of each agent's log when the run began, or why it could not be read.
+    pub log_marks: BTreeMap<AgentName, Result<String, String>>,
     pub has_excused_step: bool,
     /// The innermost step that has ended a `for_each`.
     pub failed_in_loop: Option<super::Step>,

@@ -238,7 +238,7 @@ impl Step {
         matches!(self, Self::Expect(Expect { that: Condition::Settled(probe), .. }) if probe.keep_going)
     }
 
-    /// Returns whether it or a step inside searches an agent's log, which must then have no lines of other runs.
+    /// Returns whether it or a step inside searches an agent's log.
     pub fn reads_logs(&self) -> bool {
         match self {
             Self::Expect(expect) => matches!(expect.that, Condition::Log(_)),

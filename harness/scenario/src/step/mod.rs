@@ -45,6 +45,7 @@ pub mod journal;
 mod json_path;
 pub(crate) mod last_check;
 mod limit;
+mod log_marks;
 mod measure;
 mod membership;
 mod operator;

@@ -7,6 +7,7 @@ use rehearse_nomad::target::Capability;
 
 use super::*;
 use crate::probe::{NodesProbe, VotersProbe};
+use crate::runner::ClusterFate;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn for_each_runs_its_steps_for_one_agent_after_the_other() {
@@ -523,5 +524,26 @@ async fn a_patient_test_keeps_the_written_limits_but_not_the_waits() {
             expect(Condition::Leader, limit)
         );
         assert_eq!(context.with_own_times(&hold(10_000)), hold(2_000));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_line_from_before_the_run_counts_only_on_a_cluster_that_was_started_for_it() {
+    let text = "scenario \"t\" {\ndescription = \"a\"\nexpect \"log\" {\non = \"client-1\"\ncontains = \"joined\"\nwithin = \"1s\"\n}\n}";
+    let read = crate::scenario::read("t.hcl", text, None, &BTreeMap::new()).unwrap();
+    for (cluster_fate, expected) in [
+        (ClusterFate::Stays, Verdict::Failed),
+        (ClusterFate::Replaceable, Verdict::Passed),
+    ] {
+        let mut target = fake(Defects::default()).await;
+        target.capabilities.insert(Capability::RealNomad);
+        // The clock of this agent is ahead.
+        target.log = Some("2099-01-01T00:00:00.000Z [INFO]  client: joined\n".to_owned());
+        let request = RunRequest {
+            cluster_fate,
+            ..RunRequest::with_seed(1)
+        };
+        let report = run(&scenario(read.steps.clone()), &target, request).await;
+        assert_eq!(report.verdict, expected, "{report:?}");
     }
 }
