@@ -201,27 +201,44 @@ static WORKER: LazyLock<(String, String)> = LazyLock::new(|| {
     (uuid::Uuid::new_v4().to_string(), started)
 });
 
+/// Returns the types of evaluations that the server's files enable. Nomad always adds `_core`.
+fn enabled_schedulers(agent: &AgentInfo) -> Vec<&'static str> {
+    let named = agent.config["Server"]["EnabledSchedulers"].as_array();
+    let mut enabled = SCHEDULERS.to_vec();
+    if let Some(named) = named.filter(|named| !named.is_empty()) {
+        enabled.retain(|name| *name == "_core" || named.contains(&json!(name)));
+    }
+    enabled
+}
+
+fn has_worker(agent: &AgentInfo) -> bool {
+    agent.config["Server"]["NumSchedulers"] != 0
+}
+
 async fn schedulers(call: Call) -> Reply {
     call.demand_agent(Level::Read)?;
+    let agent = &call.ctx.agent;
     let (id, started) = &*WORKER;
+    let worker = json!({
+        "id": id,
+        "enabled_schedulers": enabled_schedulers(agent),
+        "started": started,
+        "status": "Started",
+        "workload_status": "WaitingToDequeue",
+    });
     call.plain(&json!({
-        "server_id": member_name(&call.ctx.agent),
-        "schedulers": [{
-            "id": id,
-            "enabled_schedulers": SCHEDULERS,
-            "started": started,
-            "status": "Started",
-            "workload_status": "WaitingToDequeue",
-        }],
+        "server_id": member_name(agent),
+        "schedulers": Vec::from_iter(has_worker(agent).then_some(worker)),
     }))
 }
 
 async fn schedulers_config(call: Call) -> Reply {
     call.demand_agent(Level::Read)?;
+    let agent = &call.ctx.agent;
     call.plain(&json!({
-        "server_id": member_name(&call.ctx.agent),
-        "num_schedulers": 1,
-        "enabled_schedulers": SCHEDULERS,
+        "server_id": member_name(agent),
+        "num_schedulers": u8::from(has_worker(agent)),
+        "enabled_schedulers": enabled_schedulers(agent),
     }))
 }
 

@@ -1,7 +1,6 @@
 //! Waits until a cluster is ready. There is a list of named conditions, which are checked independently
 //! and at the same time. Each unmet condition is reported with its agent, while waiting and at the end.
 
-mod scheduler;
 mod tracker;
 
 use std::fmt;
@@ -27,6 +26,8 @@ const BLOCK_MAX: Duration = Duration::from_secs(5);
 /// The first version in which the caller can choose the secret of the bootstrap token. Then the call
 /// can safely be repeated.
 const CHOSEN_SECRET_SINCE: Version = Version::new(1, 3, 2);
+/// The first version whose servers list their scheduler workers.
+const WORKERS_LISTED_SINCE: Version = Version::new(1, 2, 4);
 
 /// A condition that is not met.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -100,10 +101,6 @@ impl<'a> RegionConditions<'a> {
                 clients.push(agent);
             }
         }
-        // Servers without clients run no jobs. Those of a snapshot have their schedulers turned off.
-        if !clients.is_empty() {
-            conditions.push(Condition::Scheduler);
-        }
         Self {
             cluster,
             tracker: Tracker::new(region, deadline, progress, &conditions),
@@ -128,7 +125,7 @@ impl<'a> RegionConditions<'a> {
         let others = Box::pin(async {
             let token = self.bootstrap(secret).await?;
             on_token(&token);
-            self.wait_with_token(&token).await?;
+            try_join(self.wait_with_token(&token), self.scheduling(&token)).await?;
             Ok(token)
         });
         self.with_leader(others).await
@@ -138,9 +135,9 @@ impl<'a> RegionConditions<'a> {
     pub(super) async fn first_time_further(&self, token: &Token) -> Result<(), NotReadyError> {
         let others = Box::pin(async {
             self.access_control(token).await?;
-            self.wait_with_token(token).await
+            try_join(self.wait_with_token(token), self.scheduling(token)).await
         });
-        self.with_leader(others).await
+        self.with_leader(others).await.map(drop)
     }
 
     async fn again(self, token: &Token) -> Result<(), NotReadyError> {
@@ -180,11 +177,21 @@ impl<'a> RegionConditions<'a> {
             let root_key = tracker.wait_for(Condition::RootKey, || check_root_key(agent, api));
             all.push(Box::pin(root_key));
         }
-        if tracker.lock().contains_key(&Condition::Scheduler) {
-            let scheduler = tracker.wait_for(Condition::Scheduler, || scheduler::check(&servers));
-            all.push(Box::pin(scheduler));
-        }
         try_join_all(all).await.map(drop)
+    }
+
+    /// Waits until a new cluster can schedule a service job. Later, that is up to its owner, who may pause the broker.
+    async fn scheduling(&self, token: &Token) -> Result<(), PollError> {
+        // Servers without clients run no jobs. Those of a snapshot have their schedulers turned off.
+        if self.clients.is_empty() || self.cluster.record.version < WORKERS_LISTED_SINCE {
+            return Ok(());
+        }
+        let servers = self.with_token(token);
+        let check = || async {
+            check_workers(&servers).await?;
+            check_broker(&servers).await
+        };
+        self.tracker.wait_for(Condition::Scheduler, check).await
     }
 
     /// Creates the first management token. Any server forwards the call to the leader, and waits for one if
@@ -410,6 +417,51 @@ async fn check_root_key(agent: &AgentInfo, api: &Api) -> Result<(), Unmet> {
     } else {
         Err(Unmet::not_yet(None, "the leader has not created one yet"))
     }
+}
+
+/// Checks that a server runs a worker that takes the evaluations of service jobs. A server starts its workers before its
+/// API. To register a job instead would leave evaluations and events behind, and only a timeout could show a failure.
+async fn check_workers(servers: &[(&AgentInfo, Api)]) -> Result<(), Unmet> {
+    #[derive(Deserialize)]
+    struct Workers {
+        schedulers: Vec<Worker>,
+    }
+    #[derive(Deserialize)]
+    struct Worker {
+        enabled_schedulers: Vec<String>,
+    }
+
+    for (agent, api) in servers {
+        let listed = api
+            .get::<Workers>("agent/schedulers", &Query::default())
+            .await;
+        let workers = listed
+            .map_err(|error| Unmet::from_error(agent, &error))?
+            .value
+            .schedulers;
+        let mut job_types = workers.iter().flat_map(|worker| &worker.enabled_schedulers);
+        if job_types.any(|job_type| job_type == "service") {
+            return Ok(());
+        }
+    }
+    Err(Unmet::for_good(
+        "no server runs a scheduler for them (see `num_schedulers` and `enabled_schedulers`)",
+    ))
+}
+
+/// Checks that the leader hands evaluations to the workers.
+async fn check_broker(servers: &[(&AgentInfo, Api)]) -> Result<(), Unmet> {
+    let (agent, api) = &servers[0];
+    let reply = api
+        .get_value("operator/scheduler/configuration", &Query::default())
+        .await;
+    let reply = reply.map_err(|error| Unmet::from_error(agent, &error))?;
+    if reply.value["SchedulerConfig"]["PauseEvalBroker"] == true {
+        return Err(Unmet::for_good(
+            "the evaluation broker is paused (see `pause_eval_broker`)",
+        ));
+    }
+    Ok(())
 }
 
 /// Checks the nodes once their list has changed since `index`, and updates `index`.

@@ -82,14 +82,10 @@ async fn a_condition_that_cannot_be_met_is_reported_alone() {
     let conditions = [Condition::Leader, Condition::Scheduler];
     let deadline = StartDeadline::new(Some(Duration::from_secs(60)), Duration::MAX);
     let tracker = Tracker::new(None, &deadline, &progress, &conditions);
-    let hopeless = || async {
-        let mut unmet = Unmet::not_yet(None, "none has a scheduler");
-        unmet.hopeless = true;
-        Err::<(), _>(unmet)
-    };
+    let hopeless = || async { Err::<(), _>(Unmet::for_good("none has a scheduler")) };
     let error = tracker.wait_for(Condition::Scheduler, hopeless).await;
     assert_eq!(
         unready(&tracker, &error.unwrap_err()).lines(),
-        "\n  missing: a server schedules jobs: none has a scheduler"
+        "\n  missing: the servers schedule service jobs: none has a scheduler"
     );
 }

@@ -38,7 +38,7 @@ impl Condition {
             Self::Voters => "every server votes",
             Self::Autopilot => "autopilot is healthy",
             Self::RootKey => "the servers have a root key",
-            Self::Scheduler => "a server schedules jobs",
+            Self::Scheduler => "the servers schedule service jobs",
             Self::Nodes => "every node is ready and eligible, with healthy drivers",
         }
     }
@@ -60,6 +60,10 @@ pub(super) fn all_for(version: &Version) -> Vec<Condition> {
 /// The current state, and the agent that it concerns.
 type Seen = (Option<AgentName>, String);
 
+fn not_checked() -> Seen {
+    (None, "not checked yet".to_owned())
+}
+
 /// Keeps the state of all conditions in one region, and reports changes.
 pub(super) struct Tracker<'a> {
     /// The name of the region; `None` for the first region of the cluster.
@@ -79,7 +83,7 @@ impl<'a> Tracker<'a> {
     ) -> Self {
         let unmet = conditions
             .iter()
-            .map(|condition| (*condition, (None, "not checked yet".to_owned())))
+            .map(|condition| (*condition, not_checked()))
             .collect();
         Self {
             region,
@@ -126,6 +130,7 @@ impl<'a> Tracker<'a> {
         condition: Condition,
         look: impl FnMut() -> F,
     ) -> Result<T, PollError> {
+        self.lock().entry(condition).or_insert_with(not_checked);
         let found = self.wait_for_step(condition, look).await?;
         drop(self.lock().remove(&condition));
         self.progress.report(ProgressEvent::Met {
@@ -175,6 +180,14 @@ impl Unmet {
             agent: agent.map(|agent| agent.name.clone()),
             seen: seen.into(),
             hopeless: false,
+        }
+    }
+
+    /// Waiting longer would not help.
+    pub(super) fn for_good(seen: &str) -> Self {
+        Self {
+            hopeless: true,
+            ..Self::not_yet(None, seen)
         }
     }
 
