@@ -40,7 +40,6 @@ scenario "client-reconnects" {
   expect "allocations" {
     job         = "whoami"
     running     = 3
-    nodes       = 2
     measured_as = "replaced_ms"
   }
 
@@ -61,7 +60,6 @@ scenario "client-reconnects" {
   expect "allocations" {
     job        = "whoami"
     running    = 3
-    nodes      = 2
     throughout = "5s"
   }
 }

@@ -46,7 +46,6 @@ scenario "leader-and-client-die-together" {
   expect "allocations" {
     job         = "whoami"
     running     = 3
-    nodes       = 2
     measured_as = "replaced_ms"
   }
   heal "kill" {}

@@ -99,12 +99,13 @@ impl PreparedRun {
                 Ok(changed) => (scenario, request.scenario_jobs) = (changed, Some(scenario_jobs)),
                 Err(why) => {
                     request.ignores_jobs = true;
-                    // If it could run other jobs, the user has chosen it for theirs.
-                    let kind = if takes_jobs(&scenario) {
-                        RunFindingKind::Unproven
-                    } else {
-                        RunFindingKind::Note
-                    };
+                    // If it could run other jobs, or only a check prevents that, the user has chosen it for theirs.
+                    let kind =
+                        if takes_jobs(&scenario) || scenario_jobs.cannot_be_checked_by(&scenario) {
+                            RunFindingKind::Unproven
+                        } else {
+                            RunFindingKind::Note
+                        };
                     request.findings = vec![kind.with(why)];
                 }
             }

@@ -6,6 +6,7 @@ use super::Sandbox;
 
 crate::tests! {
     a_cluster_that_cannot_place_jobs_is_not_ready: [Agents],
+    a_check_of_the_sample_job_is_asked_of_the_users_job_or_does_not_pass: [Agents],
     a_failure_on_a_used_cluster_names_the_earlier_scenarios: [Agents],
     values_of_jobs_reach_no_report_and_the_run_can_be_repeated: [Agents],
 }
@@ -17,13 +18,70 @@ async fn run(sandbox: &Sandbox, line: &str) -> (i32, String) {
 
 async fn a_cluster_that_cannot_place_jobs_is_not_ready() {
     let sandbox = Sandbox::new();
-    let line = "up --servers 1 --clients 1 --set server.num_schedulers=0";
-    let (code, text) = run(&sandbox, line).await;
-    assert_eq!(code, 20, "{text}");
-    assert!(
-        text.contains("a server schedules jobs: `server-1` has `num_schedulers = 0`"),
-        "{text}"
-    );
+    for (setting, why) in [
+        ("num_schedulers=0", "no server runs a scheduler"),
+        (
+            "enabled_schedulers=[\"batch\"]",
+            "no server runs a scheduler",
+        ),
+        (
+            "default_scheduler_config.pause_eval_broker=true",
+            "the evaluation broker is paused",
+        ),
+    ] {
+        let line = format!("up --servers 1 --clients 1 --set server.{setting}");
+        let (code, text) = run(&sandbox, &line).await;
+        assert_eq!(code, 20, "{text}");
+        let expected = format!("the servers schedule service jobs: {why}");
+        assert!(text.contains(&expected), "{text}");
+    }
+    sandbox.assert_nothing_left().await;
+}
+
+async fn a_check_of_the_sample_job_is_asked_of_the_users_job_or_does_not_pass() {
+    const JOB: &str = r#"job "web" {
+  update {
+    min_healthy_time = "1s"
+  }
+  group "web" {
+    count = 2
+    task "server" {
+      driver = "raw_exec"
+      config {
+        command = "sleep"
+        args    = ["600"]
+      }
+    }
+  }
+}"#;
+    let sandbox = Sandbox::new();
+    let folder = sandbox.folder.path();
+    std::fs::write(folder.join("web.nomad.hcl"), JOB).unwrap();
+    for (name, probe, arguments) in [
+        ("two-each", "allocations", "running = 3\nper_node = 2"),
+        ("one-each", "allocations", "running = 3\nper_node = 1"),
+        ("first", "version", "number = 0"),
+    ] {
+        let text = format!(
+            "scenario \"{name}\" {{\ndescription = \"a\"\nneeds {{\nservers = 1\nclients = 1\n}}\n\
+             submit {{ job = builtin.whoami }}\nexpect \"deployment\" {{ job = \"whoami\" }}\n\
+             expect \"{probe}\" {{\njob = \"whoami\"\n{arguments}\nthroughout = \"1s\"\n}}\n}}\n"
+        );
+        std::fs::write(folder.join(format!("{name}.scenario.hcl")), text).unwrap();
+    }
+    let options = "--job web.nomad.hcl --servers 1 --clients 1";
+    for (files, exit, expected) in [
+        ("one-each.scenario.hcl", 30, "on 1 node, at most 2 on one"),
+        ("first.scenario.hcl", 2, "(expect `whoami` at version 0"),
+        (
+            "two-each.scenario.hcl first.scenario.hcl",
+            31,
+            "your jobs did not run",
+        ),
+    ] {
+        let (code, text) = run(&sandbox, &format!("run {files} {options}")).await;
+        assert!(code == exit && text.contains(expected), "{code}: {text}");
+    }
     sandbox.assert_nothing_left().await;
 }
 

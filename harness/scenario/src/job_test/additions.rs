@@ -243,7 +243,7 @@ fn run_batch_jobs(scenario_jobs: &ScenarioJobs, must_end: bool, grace: Duration)
         let mut expected = own.expected(false, false);
         (expected.must_end, expected.grace) = (must_end, grace);
         waits.push(expect(
-            Condition::OwnJob(OwnJobProbe { job, expected }),
+            Condition::OwnJob(OwnJobProbe::new(job, expected)),
             within + grace,
         ));
     }

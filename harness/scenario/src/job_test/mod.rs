@@ -44,6 +44,21 @@ pub fn takes_jobs(scenario: &Scenario) -> bool {
 }
 
 impl ScenarioJobs {
+    /// Returns whether a scenario of the user ignores these jobs because one of its checks cannot be asked of them.
+    pub fn cannot_be_checked_by(&self, scenario: &Scenario) -> bool {
+        !scenario.has_built_in_name()
+            && all_steps(&scenario.steps).any(|step| replacement::submits(step, SAMPLE_JOB))
+            && matches!(self.first_unfit_step(scenario), Some(Step::Expect(_)))
+    }
+
+    fn first_unfit_step(&self, scenario: &Scenario) -> Option<Step> {
+        let steps = &scenario.steps;
+        replacement::first_step_for_sample_job(steps).or_else(|| {
+            let mut services = self.services();
+            services.find_map(|job| replacement::first_step_unfit_for(steps, job.clone()))
+        })
+    }
+
     /// Returns the scenario with these jobs in place of its sample service.
     ///
     /// Fails if the scenario cannot be used with other jobs.
@@ -58,7 +73,7 @@ impl ScenarioJobs {
                 "scenario `{name}` does not submit the sample service `builtin.whoami`, so it ignores your jobs"
             ));
         };
-        if let Some(step) = replacement::first_step_for_sample_job(&scenario.steps) {
+        if let Some(step) = self.first_unfit_step(scenario) {
             return Err(format!(
                 "scenario `{name}` has a step that only works with its sample job ({step}), so it ignores your jobs"
             ));

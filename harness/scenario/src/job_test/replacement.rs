@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use rehearse_nomad::client;
+use rehearse_nomad::client::types::DeploymentStatus;
 use serde_json::json;
 
 use super::additions::{expect, side_by_side};
@@ -12,9 +13,7 @@ use crate::job::adapt::json::{count, field_texts};
 use crate::job::http_check::PortCheck;
 use crate::job::{ScenarioJob, ScenarioJobs, ServiceEndpoint, StoppedGroups};
 use crate::pick::AgentSelector;
-use crate::probe::{
-    Condition, ConsulServicesProbe, DeploymentProbe, OwnJobProbe, SameAllocationsProbe,
-};
+use crate::probe::{Condition, OtherJob, OwnJobProbe};
 use crate::step::{
     ApiCallStep, Expect, ForEach, InRegion, Measure, Parallel, PromoteWhenHealthy, Start,
     StartLoad, Step, Submit, WatchRollout, When, all_steps,
@@ -35,11 +34,19 @@ const CANARIES_WITHIN: Duration = Duration::from_secs(90);
 /// How long a job may take to answer after its deployment, which has waited for its instances already.
 const DEPLOYED_ANSWERS_WITHIN: Duration = Duration::from_secs(10);
 
-/// Returns the first step that still refers to the sample job after another job has replaced it. Such a
-/// step depends on its count, its versions or its answers.
+/// Returns the first step that still refers to the sample job, whichever job has replaced it. Such a step depends on
+/// its count, its versions or its answers.
 pub(super) fn first_step_for_sample_job(steps: &[Step]) -> Option<Step> {
+    let with_deployments = json!({ "TaskGroups": [{ "Count": 1 }] });
+    first_step_unfit_for(steps, ScenarioJob::new(with_deployments, None, &[], 1))
+}
+
+/// Returns the first step that still refers to the sample job after this service has replaced it.
+pub(super) fn first_step_unfit_for(steps: &[Step], mut job: ScenarioJob) -> Option<Step> {
+    // The user's job may have the name of the sample job.
+    "unrelated".clone_into(&mut job.id);
     let unrelated = ScenarioJobs {
-        jobs: vec![ScenarioJob::new(json!({ "ID": "unrelated" }), None, &[], 1)],
+        jobs: vec![job],
         ..ScenarioJobs::default()
     };
     let steps = Replacement::new(&unrelated, AllowedRequestLoss::Any).steps(steps);
@@ -101,6 +108,8 @@ pub(super) struct Replacement<'a> {
     is_submitted: bool,
     /// Whether the next version has been submitted.
     is_updated: bool,
+    /// What the sample job would report as its version. After a failed deployment, that is not known.
+    sample_version: Option<&'static str>,
     /// Whether the last thing that happened to the jobs was the end of a deployment.
     is_deployed: bool,
     /// The measurements that replace each one of the script, some with a highest value of their own.
@@ -117,6 +126,7 @@ impl<'a> Replacement<'a> {
             is_disturbed: false,
             is_submitted: false,
             is_updated: false,
+            sample_version: Some("1"),
             is_deployed: false,
             measures: BTreeMap::new(),
         }
@@ -130,7 +140,12 @@ impl<'a> Replacement<'a> {
         for step in all {
             self.is_deployed &= !step.disturbs();
             steps.extend(self.step(step));
-            self.is_deployed |= matches!(step.awaited(), Some(Condition::Deployment(_)));
+            if let Some(Condition::Deployment(deployment)) = step.awaited() {
+                self.is_deployed = true;
+                if deployment.job == SAMPLE_JOB && deployment.status == DeploymentStatus::Failed {
+                    self.sample_version = None;
+                }
+            }
         }
         steps
     }
@@ -216,6 +231,7 @@ impl<'a> Replacement<'a> {
 
     fn register(&mut self) -> Vec<Step> {
         (self.is_submitted, self.is_updated) = (true, false);
+        self.sample_version = Some("1");
         self.jobs.iter().map(|job| job.register()).collect()
     }
 
@@ -250,6 +266,7 @@ impl<'a> Replacement<'a> {
     /// Registers the next versions. Canaries are promoted as an operator would do it.
     fn update(&mut self) -> Vec<Step> {
         self.is_updated = true;
+        self.sample_version = Some("2");
         let mut steps: Vec<Step> = self
             .scenario_jobs
             .updated()
@@ -316,7 +333,10 @@ impl<'a> Replacement<'a> {
         let mut waits = Vec::new();
         for job in &self.jobs {
             let extra = self.extra_time(Some(&job.id), !self.is_deployed);
-            waits.push(expect(self.runs(job, true), within + extra));
+            waits.push(expect(
+                Condition::OwnJob(self.runs(job, true)),
+                within + extra,
+            ));
         }
         side_by_side(self.scenario_jobs, waits)
     }
@@ -345,7 +365,7 @@ impl<'a> Replacement<'a> {
         }
     }
 
-    fn runs(&self, job: &ScenarioJob, answering: bool) -> Condition {
+    fn runs(&self, job: &ScenarioJob, answering: bool) -> OwnJobProbe {
         let mut expected = job.expected(self.has_updated(job), answering);
         expected.grace = self.grace();
         for endpoint in &mut expected.endpoints {
@@ -354,20 +374,14 @@ impl<'a> Replacement<'a> {
                 .requests()
                 .all(|(to, _)| to.service != endpoint.service);
         }
-        Condition::OwnJob(OwnJobProbe {
-            job: job.id.clone(),
-            expected,
-        })
+        OwnJobProbe::new(job.id.clone(), expected)
     }
 
     /// Like [`Self::runs`]. In `app`, a single instance may be away for as long as its client is.
-    fn survives(&self, job: &ScenarioJob, answering: bool) -> Condition {
+    fn survives(&self, job: &ScenarioJob, answering: bool) -> OwnJobProbe {
         let mut that = self.runs(job, answering);
-        if self.scenario_jobs.mode.is_app()
-            && self.is_disturbed
-            && self.impact == Impact::Clients
-            && let Condition::OwnJob(OwnJobProbe { expected, .. }) = &mut that
-        {
+        if self.scenario_jobs.mode.is_app() && self.is_disturbed && self.impact == Impact::Clients {
+            let expected = &mut that.expected;
             expected
                 .counts
                 .retain(|(group, _)| !job.is_single(group) || job.has_canary(group));
@@ -481,58 +495,27 @@ impl<'a> Replacement<'a> {
         endpoints
     }
 
-    /// Returns the conditions that replace a condition for the sample job.
+    /// Returns the conditions that replace a condition for the sample job. One that cannot be asked of these jobs stays.
     fn conditions(&self, that: &Condition) -> Vec<Condition> {
+        if !that.probe().jobs().contains(&SAMPLE_JOB) {
+            return vec![that.clone()];
+        }
         let is_for_all = !self.scenario_jobs.mode.is_app() || !self.is_disturbed;
         let jobs = self
             .jobs
             .iter()
             .filter(|job| is_for_all || self.scenario_jobs.is_aimed_at(job));
-        match that {
-            // Bounds are written for the sample job's count, and no check of another job could stand for them.
-            _ if that.job() != Some(SAMPLE_JOB) || that.has_bounds() => vec![that.clone()],
-            Condition::Version(_)
-            | Condition::TaskEvent(_)
-            | Condition::TaskOutput(_)
-            | Condition::FailedAllocations(_) => vec![that.clone()],
-            Condition::ConsulServices(_) => {
-                // If no job has a Consul service, the check says so.
-                let has_none = !jobs.clone().any(|job| has_consul_service(job));
-                jobs.filter(|job| has_none || has_consul_service(job))
-                    .map(|job| {
-                        Condition::ConsulServices(ConsulServicesProbe {
-                            job: job.id.clone(),
-                        })
-                    })
-                    .collect()
-            }
-            Condition::SameAllocations(SameAllocationsProbe { restarts, .. }) => jobs
-                .map(|job| {
-                    Condition::SameAllocations(SameAllocationsProbe {
-                        job: job.id.clone(),
-                        running: job.instances.into(),
-                        restarts: *restarts,
-                    })
-                })
-                .collect(),
-            Condition::Deployment(DeploymentProbe { status, .. }) => jobs
-                .filter(|job| !self.is_updated || self.has_updated(job))
-                .map(|job| {
-                    if job.has_deployment(self.has_updated(job)) {
-                        Condition::Deployment(DeploymentProbe {
-                            job: job.id.clone(),
-                            status: status.clone(),
-                        })
-                    } else {
-                        self.runs(job, false)
-                    }
-                })
-                .collect(),
-            // Other conditions say nothing about the user's jobs. Expect as many instances as their files ask for.
-            _ => jobs
-                .map(|job| self.survives(job, matches!(that, Condition::Service(_))))
-                .collect(),
-        }
+        let others = Vec::from_iter(jobs.map(|job| OtherJob {
+            job,
+            sample_version: self.sample_version,
+            was_submitted_last: !self.is_updated || self.has_updated(job),
+            has_deployment: job.has_deployment(self.has_updated(job)),
+            complete: self.runs(job, false),
+            running: self.survives(job, false),
+            answering: self.survives(job, true),
+        }));
+        let replaced = that.probe().for_other_jobs(&others);
+        replaced.unwrap_or_else(|| vec![that.clone()])
     }
 
     /// Returns the steps that start the user's requests. Without any, these ask what the script asks, or else the
@@ -667,8 +650,4 @@ fn call_for(call: &ApiCallStep, job: &ScenarioJob) -> Step {
         *value = json!(job.id);
     }
     Step::Call(call)
-}
-
-fn has_consul_service(job: &ScenarioJob) -> bool {
-    !crate::probe::consul_services::of_job(&job.first.job).is_empty()
 }

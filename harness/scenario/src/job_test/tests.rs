@@ -1,6 +1,6 @@
 //! Tests scenarios whose sample service is replaced.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use rand::SeedableRng as _;
@@ -11,9 +11,11 @@ use serde_json::Value;
 
 use super::replacement::SAMPLE_JOB;
 use super::*;
+use crate::grammar::{ArgumentPresence, ArgumentSyntax, ArgumentType, Keyword};
 use crate::job::UserRequest;
 use crate::job::http_check::{HttpCheck, PortCheck};
 use crate::pick::AgentSelector;
+use crate::probe::{Condition, PROBES};
 use crate::scenario::{Scenario, built_in_scripts};
 use crate::step::{Measure, Register, Step};
 use crate::workload::load::AllowedRequestLoss;
@@ -402,5 +404,123 @@ fn a_fault_is_aimed_and_healed_whatever_the_scenario_is_called() {
             Vec::from_iter(faults.map(ToString::to_string)),
             ["kill a node running `shop`", "heal kill"]
         );
+    }
+}
+
+/// Returns different values for an argument of a probe. The first one fits the sample job.
+fn values_of(argument: &ArgumentSyntax) -> Vec<String> {
+    let values: &[&str] = match argument.of {
+        ArgumentType::Job => &["\"whoami\""],
+        ArgumentType::ExactCount { .. } => &["3", "2", "5"],
+        ArgumentType::Count => &["1", "2", "3"],
+        ArgumentType::Port => &["\"http\""],
+        ArgumentType::Text if argument.name == "service" => &["\"whoami\""],
+        ArgumentType::Text => &["\"1\"", "\"2\""],
+        ArgumentType::Flag => &["true", "false"],
+        ArgumentType::Agents => &["node_running(\"whoami\")"],
+        ArgumentType::Choice(words) => {
+            return words.iter().map(|word| format!("{word:?}")).collect();
+        }
+        other => panic!("`{}` needs values of the type {other:?}", argument.name),
+    };
+    values.iter().map(ToString::to_string).collect()
+}
+
+/// Returns the bodies of a probe's block with all combinations of its arguments, and of bounds in place of a count.
+fn bodies_of(probe: &Keyword<Condition>) -> Vec<String> {
+    let mut bodies = vec![String::new()];
+    for argument in probe.args {
+        let values = values_of(argument).into_iter();
+        let mut lines =
+            Vec::from_iter(values.map(|value| format!("{} = {value}\n", argument.name)));
+        if matches!(argument.of, ArgumentType::ExactCount { .. }) {
+            lines.extend(["at_least = 3\n", "at_most = 3\n"].map(str::to_owned));
+        }
+        if argument.need != ArgumentPresence::Required {
+            lines.push(String::new());
+        }
+        bodies = bodies
+            .iter()
+            .flat_map(|body| lines.iter().map(move |line| format!("{body}{line}")))
+            .collect();
+    }
+    bodies
+}
+
+/// If two different checks of the sample job become the same one, an argument or the whole probe was lost.
+#[test]
+fn each_probe_is_asked_of_the_users_job_with_all_its_arguments_or_not_at_all() {
+    let mut without_deployments = shop().first.job;
+    without_deployments["Type"] = json!("system");
+    for job in [shop(), ScenarioJob::new(without_deployments, None, &[], 3)] {
+        let mut replaced: Vec<(Condition, Condition)> = Vec::new();
+        let mut asked = BTreeSet::new();
+        for probe in PROBES {
+            let is_about_job = |argument: &ArgumentSyntax| {
+                matches!(argument.of, ArgumentType::Job | ArgumentType::Agents)
+                    || argument.name == "service"
+            };
+            if !probe.args.iter().any(is_about_job) {
+                continue;
+            }
+            for body in bodies_of(probe)
+                .iter()
+                .filter(|body| body.contains(SAMPLE_JOB))
+            {
+                let text = format!(
+                    "scenario \"t\" {{\ndescription = \"a\"\nsubmit {{ job = builtin.whoami }}\nexpect {:?} {{\n{body}}}\n}}",
+                    probe.name
+                );
+                let read = crate::scenario::read("t.hcl", &text, None, &BTreeMap::new());
+                let scenario = read.unwrap_or_else(|error| panic!("{error}\n{text}"));
+                let last_check =
+                    |scenario: &Scenario| scenario.steps[1].condition().unwrap().clone();
+                let written = last_check(&scenario);
+                let Ok(adapted) = replace_sample_service(&scenario, std::slice::from_ref(&job))
+                else {
+                    continue;
+                };
+
+                let check = last_check(&adapted);
+                assert_eq!(check.job(), Some("shop"), "{text}");
+                // Without deployments, a successful one means that all instances run.
+                if matches!(&written, Condition::Deployment(_)) && !job.has_deployment(false) {
+                    assert!(!body.contains("failed"), "{text}");
+                } else {
+                    for (other, _) in replaced.iter().filter(|(_, other)| *other == check) {
+                        assert_eq!(*other, written, "both have become \"{check}\"");
+                    }
+                    replaced.push((written, check));
+                }
+                asked.insert(probe.name);
+            }
+        }
+        let expected = [
+            "allocations",
+            "consul_services",
+            "deployment",
+            "same_allocations",
+            "service",
+        ];
+        assert_eq!(asked, expected.into());
+    }
+}
+
+#[test]
+fn only_the_version_that_the_sample_job_would_have_can_be_asked_of_the_users_job() {
+    const UPDATE: &str = "submit { job = builtin.whoami-v2 }";
+    const FAILS: &str = r#"expect "deployment" {; job = "whoami"; status = "failed"; }"#;
+    for (before, version, can_be_asked) in [
+        (&[][..], 1, true),
+        (&[], 2, false),
+        (&[UPDATE], 1, false),
+        (&[UPDATE], 2, true),
+        (&[UPDATE, FAILS], 2, false),
+    ] {
+        let steps = format!(
+            r#"{}; expect "service" {{; job = "whoami"; port = "http"; instances = 3; version = "{version}"; }}"#,
+            before.join("; ")
+        );
+        assert_eq!(after_sample("t", &steps).is_ok(), can_be_asked, "{steps}");
     }
 }

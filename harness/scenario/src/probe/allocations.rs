@@ -11,7 +11,8 @@ use rehearse_nomad::spec::AgentName;
 use serde::Serialize;
 
 use super::evidence::{EvidenceSubject, Grounds, OnStaleEvidence, ProbeEvidence, of_running};
-use super::{Condition, CountBound, Probe, deployment};
+use super::other_job::SAMPLE_COUNT;
+use super::{Condition, CountBound, OtherJob, OwnJobProbe, Probe, deployment};
 use crate::fault::Fault;
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::lists::{joined, tally};
@@ -56,14 +57,52 @@ pub struct AllocationsProbe {
     pub per_node: Option<usize>,
 }
 
+impl AllocationsProbe {
+    fn spread(&self) -> NodeSpread {
+        NodeSpread {
+            nodes: self.nodes,
+            per_node: self.per_node,
+        }
+    }
+}
+
 impl fmt::Display for AllocationsProbe {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let job = &self.job;
-        write!(
-            f,
-            "{} of `{job}` running",
-            self.running.counted("allocation")
-        )?;
+        let count = self.running.counted("allocation");
+        write!(f, "{count} of `{}` running{}", self.job, self.spread())
+    }
+}
+
+/// How the running allocations of a job must be spread over nodes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize)]
+pub(crate) struct NodeSpread {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    nodes: Option<usize>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    per_node: Option<usize>,
+}
+
+impl NodeSpread {
+    /// Returns whether these allocations are spread like this, and a description of them.
+    pub(super) fn judge(self, allocations: &[AllocStub]) -> (bool, String) {
+        let running = allocations.iter().filter(|alloc| alloc.is_running());
+        let by_node = tally(running.map(|alloc| &alloc.node_id));
+        let most_on_one_node = by_node.values().copied().max().unwrap_or_default();
+
+        let mut seen = in_words(allocations);
+        if self != Self::default() {
+            let used = counted(by_node.len(), "node");
+            seen.push_str(&format!(", on {used}, at most {most_on_one_node} on one"));
+        }
+        let is_met = self.nodes.is_none_or(|nodes| nodes == by_node.len())
+            && self.per_node.is_none_or(|limit| most_on_one_node <= limit);
+        (is_met, seen)
+    }
+}
+
+/// Continues the description of a probe.
+impl fmt::Display for NodeSpread {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if let Some(nodes) = self.nodes {
             write!(f, " on {}", counted(nodes, "node"))?;
         }
@@ -81,15 +120,11 @@ impl Probe for AllocationsProbe {
     async fn look(&self, _: &StepContext<'_>, agents: &AgentDirectory) -> PollOutcome<String> {
         let job = self.job.as_str();
         let allocations = answer!(agents.job_allocations(job).await);
-        let running_now = allocations.iter().filter(|alloc| alloc.is_running());
-        let by_node = tally(running_now.map(|alloc| &alloc.node_id));
-        let most_on_one_node = by_node.values().copied().max().unwrap_or_default();
-        let mut seen = in_words(&allocations);
-        if self.nodes.is_some() || self.per_node.is_some() {
-            let used = counted(by_node.len(), "node");
-            seen.push_str(&format!(", on {used}, at most {most_on_one_node} on one"));
-        }
-        let running: usize = by_node.values().sum();
+        let (is_spread, mut seen) = self.spread().judge(&allocations);
+        let running = allocations
+            .iter()
+            .filter(|alloc| alloc.is_running())
+            .count();
         let has_count = match self.running {
             CountBound::Exactly(count) => running == count,
             bound @ CountBound::Between { .. } => {
@@ -100,10 +135,7 @@ impl Probe for AllocationsProbe {
                 running >= bound.lowest() && !bound.is_exceeded_by(copies)
             }
         };
-        if has_count
-            && self.nodes.is_none_or(|nodes| nodes == by_node.len())
-            && self.per_node.is_none_or(|limit| most_on_one_node <= limit)
-        {
+        if has_count && is_spread {
             return PollOutcome::Done(seen);
         }
         if let Some(why) = deployment::waits_for_promotion(agents, job).await {
@@ -143,8 +175,14 @@ impl Probe for AllocationsProbe {
         Ok(evidence)
     }
 
-    fn count(&self) -> Option<CountBound> {
-        Some(self.running)
+    fn for_other_jobs(&self, others: &[OtherJob<'_>]) -> Option<Vec<Condition>> {
+        let for_job = |other: &OtherJob<'_>| {
+            Condition::OwnJob(OwnJobProbe {
+                spread: self.spread(),
+                ..other.running.clone()
+            })
+        };
+        (self.running == SAMPLE_COUNT).then(|| others.iter().map(for_job).collect())
     }
 
     fn job(&self) -> Option<&str> {

@@ -92,10 +92,6 @@ impl Probe for CanariesProbe {
         of_running(context, agents, &self.job).await
     }
 
-    fn count(&self) -> Option<CountBound> {
-        Some(self.healthy)
-    }
-
     fn job(&self) -> Option<&str> {
         Some(&self.job)
     }

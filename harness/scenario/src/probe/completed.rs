@@ -106,10 +106,6 @@ impl Probe for CompletedProbe {
         of_scheduler(agents, &self.job).await
     }
 
-    fn count(&self) -> Option<CountBound> {
-        Some(self.allocations)
-    }
-
     fn job(&self) -> Option<&str> {
         Some(&self.job)
     }

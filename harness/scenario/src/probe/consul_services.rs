@@ -13,8 +13,9 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::evidence::{Grounds, of_running};
-use super::{Condition, Probe};
+use super::{Condition, OtherJob, Probe};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
+use crate::job::ScenarioJob;
 use crate::job::adapt::json::{list, text};
 use crate::plural::counted;
 use crate::step::StepContext;
@@ -61,6 +62,19 @@ impl Probe for ConsulServicesProbe {
 
     async fn evidence(&self, context: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
         of_running(context, agents, &self.job).await
+    }
+
+    fn for_other_jobs(&self, others: &[OtherJob<'_>]) -> Option<Vec<Condition>> {
+        let mut jobs = Vec::from_iter(others.iter().map(|other| other.job));
+        let has_service = |job: &&ScenarioJob| !of_job(&job.first.job).is_empty();
+        // If no job has a Consul service, the check says so.
+        if jobs.iter().any(has_service) {
+            jobs.retain(has_service);
+        }
+        let probes = jobs.into_iter().map(|job| Self {
+            job: job.id.clone(),
+        });
+        Some(probes.map(Condition::ConsulServices).collect())
     }
 
     fn job(&self) -> Option<&str> {

@@ -9,7 +9,7 @@ use rehearse_nomad::poll::PollOutcome;
 use serde::Serialize;
 
 use super::evidence::{Grounds, first_hand};
-use super::{Condition, Probe};
+use super::{Condition, OtherJob, Probe};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::lists::joined;
 use crate::probe::look::answer;
@@ -63,6 +63,23 @@ impl Probe for DeploymentProbe {
 
     async fn evidence(&self, _: &StepContext<'_>, _: &AgentDirectory) -> Grounds {
         first_hand()
+    }
+
+    /// Without deployments, a rollout has succeeded when all instances run the new version, and nothing says that it
+    /// has failed.
+    fn for_other_jobs(&self, others: &[OtherJob<'_>]) -> Option<Vec<Condition>> {
+        let for_job = |other: &OtherJob<'_>| {
+            if other.has_deployment {
+                return Some(Condition::Deployment(Self {
+                    job: other.job.id.clone(),
+                    ..self.clone()
+                }));
+            }
+            (self.status == DeploymentStatus::Successful)
+                .then(|| Condition::OwnJob(other.complete.clone()))
+        };
+        let submitted = others.iter().filter(|other| other.was_submitted_last);
+        submitted.map(for_job).collect()
     }
 
     fn job(&self) -> Option<&str> {

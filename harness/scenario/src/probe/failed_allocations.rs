@@ -63,10 +63,6 @@ impl Probe for FailedAllocationsProbe {
         of_scheduler(agents, &self.job).await
     }
 
-    fn count(&self) -> Option<CountBound> {
-        Some(self.count)
-    }
-
     fn job(&self) -> Option<&str> {
         Some(&self.job)
     }

@@ -25,6 +25,7 @@ mod members;
 mod no_leader;
 mod node;
 mod nodes;
+mod other_job;
 pub mod own_services;
 mod placement;
 mod registered;
@@ -53,6 +54,7 @@ use crate::step::{StepContext, fresh};
 
 pub(crate) use self::allocations::evaluation_details;
 pub use self::bound::CountBound;
+pub(crate) use self::other_job::OtherJob;
 pub use self::settled::wait_until_whole;
 pub use self::task_output::output_in;
 pub use crate::job::http_check::HttpCheck;
@@ -106,7 +108,7 @@ pub(crate) trait Probe: fmt::Display + Sync {
     /// Returns what the answer rests on, after `look` has found it true. It counts only if that is new enough.
     async fn evidence(&self, context: &StepContext<'_>, agents: &AgentDirectory) -> Grounds;
 
-    /// Returns the job that it is about, if a job of the user can take the place of the sample job in it.
+    /// Returns the job that it is about, if it asks the servers about one job and chooses no agents.
     fn job(&self) -> Option<&str> {
         None
     }
@@ -126,8 +128,9 @@ pub(crate) trait Probe: fmt::Display + Sync {
         None
     }
 
-    /// Returns how many it expects, if it counts something of a job.
-    fn count(&self) -> Option<CountBound> {
+    /// Returns the same check for the jobs that replace the sample job, or `None` if it cannot be asked of them. Only
+    /// the sample job's count may change, and no argument may be lost.
+    fn for_other_jobs(&self, _: &[OtherJob<'_>]) -> Option<Vec<Condition>> {
         None
     }
 
@@ -174,11 +177,6 @@ impl Condition {
     /// See [`Probe::job`].
     pub(crate) fn job(&self) -> Option<&str> {
         self.probe().job()
-    }
-
-    /// Returns whether it counts something of a job with `at_least` or `at_most`.
-    pub(crate) fn has_bounds(&self) -> bool {
-        matches!(self.probe().count(), Some(CountBound::Between { .. }))
     }
 
     /// Returns its choice of agents, if it has one.

@@ -8,7 +8,9 @@ use std::time::Duration;
 use async_trait::async_trait;
 use futures::future::join_all;
 use rehearse_nomad::client::ApiError;
-use rehearse_nomad::client::types::{AllocStub, ClientStatus, EvalStatus, Evaluation, JobStatus};
+use rehearse_nomad::client::types::{
+    AllocStub, ClientStatus, DeploymentStatus, EvalStatus, Evaluation, JobStatus,
+};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::spec::AgentName;
@@ -16,7 +18,7 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::Probe;
-use super::allocations::in_words;
+use super::allocations::{NodeSpread, in_words};
 use super::evidence::{Grounds, first_hand, of_scheduler};
 use super::health::AllocationHealth;
 use super::http::{HttpProbeFailure, TaskPort};
@@ -24,7 +26,7 @@ use super::service::{VersionedAllocation, place};
 use crate::job::http_check::{HttpCheck, PortCheck};
 use crate::job::{ExpectedAllocations, JobKind, ServiceEndpoint};
 use crate::probe::look::{answer, done_if};
-use crate::step::StepContext;
+use crate::step::{StepContext, submitted};
 
 /// How long a program of the user may take to answer.
 pub(crate) const ANSWER_WITHIN: Duration = Duration::from_secs(10);
@@ -36,15 +38,32 @@ pub struct OwnJobProbe {
     pub job: String,
     /// What must run.
     pub expected: ExpectedAllocations,
+    #[serde(flatten)]
+    pub(crate) spread: NodeSpread,
+    /// Whether each instance must have the version that was submitted last, even while a deployment runs.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) needs_current_version: bool,
+}
+
+impl OwnJobProbe {
+    pub(crate) fn new(job: String, expected: ExpectedAllocations) -> Self {
+        Self {
+            job,
+            expected,
+            spread: NodeSpread::default(),
+            needs_current_version: false,
+        }
+    }
 }
 
 impl fmt::Display for OwnJobProbe {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.expected.endpoints.is_empty() {
-            write!(f, "your job `{}` running", self.job)
+        let state = if self.expected.endpoints.is_empty() {
+            "running"
         } else {
-            write!(f, "your job `{}` answering", self.job)
-        }
+            "answering"
+        };
+        write!(f, "your job `{}` {state}{}", self.job, self.spread)
     }
 }
 
@@ -55,10 +74,19 @@ impl Probe for OwnJobProbe {
         context: &StepContext<'_>,
         agents: &AgentDirectory,
     ) -> PollOutcome<String> {
-        let outcome = look_at_job(agents, &self.job, &self.expected).await;
-        if matches!(outcome, PollOutcome::Done(_)) {
-            answer!(context.record_unplaced(agents).await);
+        let outcome = look_at_job(agents, self).await;
+        if !matches!(outcome, PollOutcome::Done(_)) {
+            return outcome;
         }
+        // After an automatic revert, the current version is not the one that was submitted.
+        if self.needs_current_version
+            && self.expected.has_deployments
+            && let failure @ (PollOutcome::Never(_) | PollOutcome::Silent(_)) =
+                submitted::look(context, agents, &self.job, &DeploymentStatus::Successful).await
+        {
+            return failure;
+        }
+        answer!(context.record_unplaced(agents).await);
         outcome
     }
 
@@ -116,11 +144,9 @@ impl Probe for AnswersProbe {
 
 /// Checks that a job runs as its file says, as far as the clients without a fault allow it. The diagnosis judges
 /// the instances that are missing.
-async fn look_at_job(
-    agents: &AgentDirectory,
-    job: &str,
-    expected: &ExpectedAllocations,
-) -> PollOutcome<String> {
+async fn look_at_job(agents: &AgentDirectory, probe: &OwnJobProbe) -> PollOutcome<String> {
+    let job = probe.job.as_str();
+    let expected = &probe.expected;
     let answers = async {
         // These come first, so that the allocations show their consequences.
         let evaluations = agents.ask(|api| async move { api.job_evaluations(job).await });
@@ -138,8 +164,12 @@ async fn look_at_job(
     let is_busy = all
         .iter()
         .any(|alloc| alloc.client_status == ClientStatus::Pending && !alloc.is_told_to_stop());
-    if !expected.has_deployments && running.iter().any(|alloc| alloc.job_version < version) {
+    let needs_current_version = probe.needs_current_version || !expected.has_deployments;
+    if needs_current_version && running.iter().any(|alloc| alloc.job_version < version) {
         return PollOutcome::NotYet(format!("not all instances have version {version} yet"));
+    }
+    if let (false, seen) = probe.spread.judge(&all) {
+        return PollOutcome::NotYet(seen);
     }
     let most = expected.counts.iter().map(|(_, count)| *count).max();
     match expected.kind {
@@ -175,20 +205,25 @@ async fn look_at_job(
             }
         }
         JobKind::Batch | JobKind::Periodic | JobKind::Parameterized | JobKind::Dispatched => {
-            let has_begun = all
-                .iter()
-                .any(|alloc| alloc.is_running() || alloc.client_status == ClientStatus::Complete);
-            let is_over = !is_busy && running.is_empty();
-            let has_had_time = expected.grace.is_zero()
-                || running.iter().any(|alloc| age(alloc) >= expected.grace);
-            let is_enough = is_over || !expected.must_end && has_had_time;
-            return done_if(has_begun && is_enough, in_words(&all));
+            return done_if(has_run_enough(&all, is_busy, expected), in_words(&all));
         }
     }
     let is_new = running.iter().any(|alloc| age(alloc) < expected.grace);
     let mut endpoints = expected.endpoints.clone();
     endpoints.retain(|endpoint| is_new || !endpoint.is_optional);
     pass_checks(agents, &running, &endpoints).await
+}
+
+/// Returns whether a batch job has got as far as it must. With `is_busy`, one of its allocations is about to start.
+fn has_run_enough(all: &[AllocStub], is_busy: bool, expected: &ExpectedAllocations) -> bool {
+    let running = Vec::from_iter(all.iter().filter(|alloc| alloc.is_running()));
+    let has_begun = all
+        .iter()
+        .any(|alloc| alloc.is_running() || alloc.client_status == ClientStatus::Complete);
+    let is_over = !is_busy && running.is_empty();
+    let has_had_time =
+        expected.grace.is_zero() || running.iter().any(|alloc| age(alloc) >= expected.grace);
+    has_begun && (is_over || !expected.must_end && has_had_time)
 }
 
 /// Returns the time since the last event of an allocation's tasks. The clock of its client may be ahead.

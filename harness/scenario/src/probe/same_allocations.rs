@@ -11,7 +11,8 @@ use rehearse_nomad::poll::PollOutcome;
 use serde::Serialize;
 
 use super::evidence::{EvidenceSubject, Grounds, OnStaleEvidence, ProbeEvidence, of_running};
-use super::{Condition, CountBound, Probe};
+use super::other_job::SAMPLE_COUNT;
+use super::{Condition, CountBound, OtherJob, Probe};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::plural::counted;
 use crate::probe::look::{answer, done_if};
@@ -105,8 +106,15 @@ impl Probe for SameAllocationsProbe {
         Ok(evidence)
     }
 
-    fn count(&self) -> Option<CountBound> {
-        Some(self.running)
+    fn for_other_jobs(&self, others: &[OtherJob<'_>]) -> Option<Vec<Condition>> {
+        let for_job = |other: &OtherJob<'_>| {
+            Condition::SameAllocations(Self {
+                job: other.job.id.clone(),
+                running: other.job.instances.into(),
+                ..self.clone()
+            })
+        };
+        (self.running == SAMPLE_COUNT).then(|| others.iter().map(for_job).collect())
     }
 
     fn job(&self) -> Option<&str> {

@@ -15,8 +15,9 @@ use serde_json::Value;
 
 use super::evidence::{Grounds, of_answering};
 use super::health::{self, AllocationCheckStatus, AllocationHealth};
+use super::other_job::{SAMPLE_COUNT, SAMPLE_PORT};
 use super::own_services::instances_that;
-use super::{Condition, CountBound, Probe, deployment, http};
+use super::{Condition, CountBound, OtherJob, OwnJobProbe, Probe, deployment, http};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::job::adapt::json::{list, text};
 use crate::plural::counted;
@@ -110,8 +111,21 @@ impl Probe for ServiceProbe {
         of_answering(context, agents, &self.job).await
     }
 
-    fn count(&self) -> Option<CountBound> {
-        Some(self.instances)
+    /// Other programs do not report a version, so Nomad must say that each instance has the current one.
+    fn for_other_jobs(&self, others: &[OtherJob<'_>]) -> Option<Vec<Condition>> {
+        if self.instances != SAMPLE_COUNT || self.port != SAMPLE_PORT {
+            return None;
+        }
+        let version = self.version.as_deref();
+        let for_job = |other: &OtherJob<'_>| {
+            let probe = OwnJobProbe {
+                needs_current_version: version.is_some(),
+                ..other.answering.clone()
+            };
+            (version.is_none() || version == other.sample_version)
+                .then_some(Condition::OwnJob(probe))
+        };
+        others.iter().map(for_job).collect()
     }
 
     fn job(&self) -> Option<&str> {

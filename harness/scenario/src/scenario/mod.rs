@@ -143,9 +143,13 @@ impl Scenario {
         }
     }
 
+    pub(crate) fn has_built_in_name(&self) -> bool {
+        library::is_built_in_name(&self.name)
+    }
+
     /// Returns a note if the scenario needs fewer agents than usual, and has got more.
     pub(crate) fn note_on_size(&self, target: &dyn Target) -> Option<String> {
-        if library::is_built_in_name(&self.name) {
+        if self.has_built_in_name() {
             return None;
         }
         let mut larger = Vec::new();

@@ -18,7 +18,7 @@ use rehearse_cluster::engine::EngineRequest;
 use rehearse_cluster::process::RuntimeChoice;
 use rehearse_nomad::exit::Exit;
 use rehearse_scenario::compare::LastResults;
-use rehearse_scenario::job_test::takes_jobs;
+use rehearse_scenario::job_test::{replace_sample_service, takes_jobs};
 use rehearse_scenario::runner::{RunRequest, UserAgentConfig};
 use rehearse_scenario::scenario::{APP_SCENARIOS, JOB_START, JOB_TEMPLATE, Scenario, built_in};
 
@@ -269,7 +269,12 @@ async fn read_jobs(
             takes_jobs(scenario) || scenario.checks_capacity() || runs::checks_agent_files(scenario)
         })
     {
-        let problem = "`--job` has no effect here: none of these scenarios has a sample service that your jobs could replace";
+        let mut problem = "`--job` has no effect here: none of these scenarios has a sample service that your jobs could replace".to_owned();
+        if let [(_, only)] = &scenarios[..]
+            && let Err(why) = replace_sample_service(only, &[])
+        {
+            problem = format!("`--job` has no effect here: {why}");
+        }
         return Err(Failure::input(problem).hint("rehearse job test DIR"));
     }
     Ok(Some(jobs_under_test))
