@@ -46,6 +46,18 @@ impl ConfigurationCoverage {
         }
     }
 
+    /// Adds the errors of `lint` that the boot does not show. With one, the cluster is not called ready.
+    pub(super) fn add_guesses_of_lint(&mut self, guesses: Vec<RunFinding>) {
+        if guesses.is_empty() {
+            return;
+        }
+        self.add_unproven("what `rehearse lint` finds", None);
+        for guess in guesses {
+            self.assumed
+                .push(guess.after("it comes up on AWS, although `rehearse lint` finds: "));
+        }
+    }
+
     /// Adds what the agents' program leaves open.
     pub fn with_engine(mut self, record: &ClusterRecord) -> Self {
         let gap = match &record.spec.adoption {

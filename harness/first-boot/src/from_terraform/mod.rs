@@ -93,13 +93,13 @@ pub struct ClusterDraft<'a> {
     aws: AwsCluster,
     /// What the user must know about how it was read.
     notes: Vec<String>,
-    /// The worst that `lint` says about its start.
+    /// Why AWS would refuse a machine, or that a module is missing.
     finding: Option<RunFinding>,
     /// The scripts and parts of user data that `lint` finds broken.
     broken_parts: Vec<RunFinding>,
     advice: Vec<String>,
-    /// The findings of `lint` that are only assumptions.
-    assumed: Vec<RunFinding>,
+    /// The other errors of `lint` about the start. They are shown beside the result of the boot, and never change it.
+    guesses: Vec<RunFinding>,
     /// The paths of the agents' files that are made up. Nothing is said about their content.
     made_up_files: BTreeSet<String>,
     /// What the user data did, by the addresses of the machines.
@@ -126,7 +126,7 @@ impl<'a> ClusterDraft<'a> {
             finding: None,
             broken_parts: Vec::new(),
             advice: Vec::new(),
-            assumed: Vec::new(),
+            guesses: Vec::new(),
             made_up_files: BTreeSet::new(),
             boots: BTreeMap::new(),
             consul_servers: Vec::new(),
@@ -217,7 +217,7 @@ impl<'a> ClusterDraft<'a> {
         adoption.joined = joined;
         self.apply_static_join(&mut adoption);
         let mut coverage = ConfigurationCoverage::of(&self.aws);
-        coverage.assumed = self.assumed;
+        coverage.add_guesses_of_lint(self.guesses);
         coverage.advice = self.advice;
         spec.adoption = Some(adoption);
         Ok((coverage, machines))
@@ -270,7 +270,9 @@ impl<'a> ClusterDraft<'a> {
                 machines.doubt_of_lint.clone_from(&self.finding);
                 Ok(machines)
             }
-            Err(problem) => Err(problem.with_findings_of_lint(&self.broken_parts)),
+            Err(problem) => Err(problem
+                .with_findings_of_lint(&self.broken_parts)
+                .with_findings_of_lint(&self.guesses)),
         }
     }
 

@@ -3,7 +3,7 @@
 use rehearse_nomad::finding::RunFindingKind;
 use rehearse_nomad::spec::Role;
 use rehearse_plan::aws::TextOrigins;
-use rehearse_plan::lint::{self, LintFinding, LintImpact, LintSeverity};
+use rehearse_plan::lint::{self, LintImpact, LintSeverity};
 
 use super::{ClusterDraft, FromError, assume_roles, take_out_others};
 use crate::as_written::UserDataLines;
@@ -70,16 +70,12 @@ fn refuse(draft: &ClusterDraft<'_>, reasons: Vec<String>) -> Result<(), FromErro
     }
 }
 
-/// Rules of `lint` whose mistakes no boot here can show, and no image could mend: Terraform or AWS refuses the machine,
-/// or the user's own version of Nomad refuses a key.
+/// Rules of `lint` that measure what Terraform or AWS refuses. There is no such machine to boot, on any image.
 const OF_ANY_IMAGE: &[&str] = &[
     "group-tags-refused",
-    "key-of-another-version",
     "user-data-not-base64",
     "user-data-too-large",
 ];
-/// The rule that the downloads of the boot, which are imitated, would fail on AWS.
-const NO_WAY_OUT: &str = "no-way-out";
 /// Rules about one script or part. Only the boot shows whether the agents need it.
 const OF_A_PART: &[&str] = &["image-invalid", "script-invalid", "user-data-ignored"];
 
@@ -123,37 +119,25 @@ fn lint_the_booted_files(draft: &mut ClusterDraft<'_>) {
         if OF_ANY_IMAGE.contains(&finding.rule) && finding.is_broken() {
             draft.finding = Some(of_kind(RunFindingKind::Problem).on_any_image());
             break;
-        } else if finding.rule == NO_WAY_OUT && finding.is_broken() {
-            draft.finding = Some(of_kind(RunFindingKind::Problem));
         } else if OF_A_PART.contains(&finding.rule) && finding.is_broken() {
             draft.broken_parts.push(of_kind(RunFindingKind::Warning));
         } else if finding.rule == "image-unreadable" {
             draft.notes.insert(0, of_kind(RunFindingKind::Note).text);
-        } else if finding.effect == LintImpact::Start || finding.is_missing_module() {
-            weigh_for_start(draft, &finding);
+        } else if finding.is_missing_module() {
+            let doubt = of_kind(RunFindingKind::Doubt).after("`rehearse lint` finds: ");
+            draft
+                .finding
+                .get_or_insert(doubt.followed_by(format!("\n  fix: {}", finding.mend)));
+        } else if finding.effect == LintImpact::Start {
+            if finding.is_broken() && !SHOWN_BY_BOOT.contains(&finding.rule) {
+                draft.guesses.push(of_kind(RunFindingKind::Assumed));
+            }
         } else if finding.severity == LintSeverity::Error
             && (is_in_agents_file || finding.effect == LintImpact::Exposed)
             && has_all_settings
         {
             draft.advice.push(of_kind(RunFindingKind::Note).text);
         }
-    }
-}
-
-/// Takes a finding that the boot cannot confirm as a doubt, or as an assumption if the user has turned that part off.
-fn weigh_for_start(draft: &mut ClusterDraft<'_>, finding: &LintFinding) {
-    let of_kind = |kind: RunFindingKind| kind.with(&finding.message).blaming(&finding.site);
-    let is_broken = finding.is_broken() && !SHOWN_BY_BOOT.contains(&finding.rule);
-    let is_turned_off = draft.options.static_join && finding.is_about_joining();
-
-    if is_broken && is_turned_off {
-        let assumed = of_kind(RunFindingKind::Assumed);
-        draft
-            .assumed
-            .push(assumed.after("it comes up on AWS, although `rehearse lint` finds: "));
-    } else if (is_broken || finding.is_missing_module()) && draft.finding.is_none() {
-        let doubt = of_kind(RunFindingKind::Doubt).after("`rehearse lint` finds: ");
-        draft.finding = Some(doubt.followed_by(format!("\n  fix: {}", finding.mend)));
     }
 }
 

@@ -19,6 +19,7 @@ crate::tests! {
     a_file_that_only_the_shell_completes_is_not_taken_for_empty: [],
     only_a_certain_obstacle_overrules_a_doubt: [],
     a_failing_search_beside_a_right_address_is_no_obstacle: [],
+    a_guess_of_lint_does_not_fail_a_boot: [],
 }
 
 const ADDRESS: &str = "${server}";
@@ -174,8 +175,27 @@ fn only_a_certain_obstacle_overrules_a_doubt() {
 fn a_failing_search_beside_a_right_address_is_no_obstacle() {
     let both = (CLIENT, ADDRESS, "@\", \"provider=aws tag_key=a tag_value=b");
     let seen = changed("healthy", &[both, PROFILE], |_| {});
-    // The boot replaces such a join, so it cannot show that the address is enough.
-    assert_eq!(seen.exit, 31, "{seen:#?}");
+    assert_eq!(seen.exit, 0, "{seen:#?}");
+}
+
+/// A subnet without a route to the internet.
+const NO_ROUTE: [Edit<'_>; 2] = [
+    (
+        MAIN,
+        "resource \"aws_instance\" \"server\" {",
+        "@\n  subnet_id = aws_subnet.a.id",
+    ),
+    (
+        MAIN,
+        "resource \"aws_instance\"",
+        "resource \"aws_vpc\" \"a\" {}\nresource \"aws_subnet\" \"a\" {\n  vpc_id = aws_vpc.a.id\n}\n@",
+    ),
+];
+
+fn a_guess_of_lint_does_not_fail_a_boot() {
+    let seen = changed("healthy", &NO_ROUTE, |_| {});
+    let rules = Vec::from_iter(seen.errors.iter().map(|error| error.rule));
+    assert!(rules == ["no-way-out"] && seen.exit == 0, "{seen:#?}");
 }
 
 fn a_setting_that_an_option_or_a_download_may_give_is_not_called_missing() {
