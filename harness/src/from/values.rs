@@ -6,7 +6,6 @@ use std::path::{Path, PathBuf};
 
 use rehearse_hcl::encoding::read_text;
 use rehearse_hcl::source::Site;
-use rehearse_hcl::value::Value;
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
@@ -187,21 +186,15 @@ fn missing_name(error: &VariableError) -> Option<&String> {
 }
 
 /// Reports the variables without a value that matter, because what depends on them is not checked.
-pub fn report_missing(configuration: &TerraformConfiguration, dir: &Path, printer: &dyn Printer) {
-    let variables = configuration.variables.iter();
-    let missing = variables.filter(|(name, variable)| {
-        let unknown = matches!(variable.value, Value::Unknown(_));
-        unknown && affects_output(configuration, name)
-    });
-    let missing: BTreeSet<String> = missing.map(|(name, _)| name.clone()).collect();
+pub fn report_missing(missing: &BTreeSet<String>, dir: &Path, printer: &dyn Printer) {
     if missing.is_empty() {
         return;
     }
     printer.message(&format!(
         "warning: not everything is checked, because variables have no value: {}",
-        quoted(&missing)
+        quoted(missing)
     ));
-    let hint = example(dir, &missing).unwrap_or_else(|| SET_VALUES.to_owned());
+    let hint = example(dir, missing).unwrap_or_else(|| SET_VALUES.to_owned());
     printer.message(&format!("  hint: {hint}"));
 }
 

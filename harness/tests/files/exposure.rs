@@ -1,10 +1,11 @@
-//! `lint` finds an API without ACLs that the internet reaches, on each way, and only then.
+//! `lint` finds an API without ACLs that the internet reaches, on each way, and only then. A way that is unknown does not pass.
 
 use super::lint::{findings, lint_command};
 
 crate::tests! {
     each_way_from_the_internet_to_an_api_without_acls_is_found: [],
     what_keeps_strangers_out_is_no_finding: [],
+    a_way_that_was_not_read_is_neither_open_nor_closed: [],
     a_file_with_acls_excuses_only_agents_that_were_not_seen: [],
     an_open_api_comes_first_and_fails_every_gate: [],
 }
@@ -114,6 +115,32 @@ const RULE: Edit = (
 @"#,
 );
 
+const FROM_LIST: Edit = (FROM_FRONT, "prefix_list_ids = [\"pl-1\"]");
+const OWN_GROUP: &str = "vpc_security_group_ids = [aws_security_group.agents.id]";
+const IN_NEW_VPC: Edit = (OWN_GROUP, "subnet_id = aws_subnet.a.id");
+const VPC: &str = r#"
+resource "aws_vpc" "a" {}
+resource "aws_subnet" "a" {
+  vpc_id                  = aws_vpc.a.id
+  map_public_ip_on_launch = true
+}
+"#;
+const DEFAULT_GROUP: Edit = (
+    "\"aws_security_group\" \"front\" {",
+    "\"aws_default_security_group\" \"front\" {\nvpc_id = aws_vpc.a.id",
+);
+const TO_API: Edit = ("to_port     = 443", "to_port = 4646");
+const ELSEWHERE: Edit = ("locals {", "data \"aws_ssm_parameter\" \"a\" {}\n@");
+const OWN_RULE: Edit = (
+    "locals {",
+    r#"resource "aws_vpc_security_group_ingress_rule" "api" {
+  security_group_id = aws_vpc.a.default_security_group_id
+  ip_protocol       = "-1"
+  cidr_ipv4         = "0.0.0.0/0"
+}
+@"#,
+);
+
 fn configuration(front: &str, edits: &[Edit]) -> tempfile::TempDir {
     let mut text = format!("{MACHINES}{front}");
     for (old, new) in edits {
@@ -125,17 +152,24 @@ fn configuration(front: &str, edits: &[Edit]) -> tempfile::TempDir {
     dir
 }
 
-fn is_found((front, edits): &(&str, &[Edit])) -> bool {
+const OPEN: &str = "api-open-without-acls";
+const UNKNOWN: &str = "api-exposure-unknown";
+
+/// Returns the rule about exposure that reports a configuration, if one does.
+fn answer((front, edits): &(&str, &[Edit])) -> Option<&'static str> {
     let found = findings(configuration(front, edits).path());
-    found
-        .iter()
-        .any(|finding| finding.rule == "api-open-without-acls")
+    let mut rules = found.iter().map(|finding| finding.rule);
+    rules.find(|rule| [OPEN, UNKNOWN].contains(rule))
 }
 
 #[rustfmt::skip]
 fn each_way_from_the_internet_to_an_api_without_acls_is_found() {
     let cases: &[(&str, &[Edit])] = &[
         ("", &[DIRECT]),
+        ("", &[(FROM_FRONT, "cidr_blocks = [\"0.0.0.0/1\", \"128.0.0.0/1\"]")]),
+        ("", &[DIRECT, NO_GROUP, (OWN_GROUP, "security_groups = [\"own\"]"), ("\"agents\" {", "@\nname = \"own\"")]),
+        (VPC, &[IN_NEW_VPC, DEFAULT_GROUP, TO_API, (FROM_FRONT, "self = true")]),
+        (VPC, &[IN_NEW_VPC, OWN_RULE]),
         ("", &[(FROM_FRONT, "ipv6_cidr_blocks = [\"::/0\"]"), (PRIVATE.0, "@\nipv6_address_count = 1")]),
         (BALANCER, &[]),
         (BALANCER, &[UNSEEN]),
@@ -150,7 +184,7 @@ fn each_way_from_the_internet_to_an_api_without_acls_is_found() {
         (CLASSIC, &[DETACHED, ("min_size = 2", "@\nload_balancers = [aws_elb.front.name]")]),
         (CLASSIC, &[DETACHED, ("locals {", "resource \"aws_elb_attachment\" \"a\" {\nelb = aws_elb.front.id\ninstance = aws_instance.server.id\n}\n@")]),
     ];
-    let missed = Vec::from_iter(cases.iter().filter(|case| !is_found(case)));
+    let missed = Vec::from_iter(cases.iter().filter(|case| answer(case) != Some(OPEN)));
     assert!(missed.is_empty(), "{missed:#?}");
 }
 
@@ -158,6 +192,11 @@ fn each_way_from_the_internet_to_an_api_without_acls_is_found() {
 fn what_keeps_strangers_out_is_no_finding() {
     let cases: &[(&str, &[Edit])] = &[
         ("", &[DIRECT, PRIVATE, NO_GROUP]),
+        ("", &[FROM_LIST, PRIVATE, NO_GROUP]),
+        ("", &[FROM_LIST, (SETTINGS, "@\n    acl { enabled = true }")]),
+        ("", &[ELSEWHERE, (FROM_FRONT, "cidr_blocks = [\"${data.aws_ssm_parameter.a.value}/32\"]")]),
+        (VPC, &[IN_NEW_VPC]),
+        (VPC, &[IN_NEW_VPC, DEFAULT_GROUP, (FROM_FRONT, "self = true")]),
         ("", &[(FROM_FRONT, "ipv6_cidr_blocks = [\"::/0\"]")]),
         (BALANCER, &[DETACHED]),
         (BALANCER, &[(SETTINGS, "@\n    acl { enabled = true }")]),
@@ -177,8 +216,29 @@ fn what_keeps_strangers_out_is_no_finding() {
         (CLASSIC, &[("instances ", "internal = true\n@")]),
         (CLASSIC, &[("instance_port = 4646", "instance_port = 80")]),
     ];
-    let found = Vec::from_iter(cases.iter().filter(|case| is_found(case)));
+    let found = Vec::from_iter(cases.iter().filter(|case| answer(case).is_some()));
     assert!(found.is_empty(), "{found:#?}");
+}
+
+#[rustfmt::skip]
+fn a_way_that_was_not_read_is_neither_open_nor_closed() {
+    let cases: &[(&str, &[Edit])] = &[
+        ("", &[FROM_LIST]),
+        ("", &[ELSEWHERE, (FROM_FRONT, "cidr_blocks = [data.aws_ssm_parameter.a.value]")]),
+        ("", &[ELSEWHERE, DIRECT, ("to_port         = 4646", "to_port = data.aws_ssm_parameter.a.value")]),
+        ("", &[(OWN_GROUP, "vpc_security_group_ids = [\"sg-1\"]")]),
+        ("", &[(OWN_GROUP, "subnet_id = \"subnet-1\"")]),
+        (VPC, &[IN_NEW_VPC, ELSEWHERE, OWN_RULE, ("\"api\" {", "@\ncount = data.aws_ssm_parameter.a.value")]),
+        (BALANCER, &[ELSEWHERE, ("\"aws_lb\" \"front\" {", "@\ninternal = data.aws_ssm_parameter.a.value")]),
+        (BALANCER, &[("cidr_blocks = [\"0.0.0.0/0\"]", FROM_LIST.1)]),
+        (BALANCER, &[FROM_LIST, PRIVATE, NO_GROUP]),
+    ];
+    let judged = Vec::from_iter(cases.iter().filter(|case| answer(case) != Some(UNKNOWN)));
+    assert!(judged.is_empty(), "{judged:#?}");
+
+    let dir = super::lint::edited(std::path::Path::new("tests/fixtures/lint/faults/api-exposure-unknown.edit"));
+    let (code, text) = lint_command(dir.path(), "--fail-on=broken", dir.path());
+    assert!(code == 31 && text.contains("which addresses `pl-1` has"), "{text}");
 }
 
 fn a_file_with_acls_excuses_only_agents_that_were_not_seen() {

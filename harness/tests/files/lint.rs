@@ -32,6 +32,7 @@ crate::tests! {
     the_option_job_adds_files_and_folders: [],
     the_user_can_tie_a_template_to_an_image: [],
     agents_that_were_not_seen_do_not_pass: [],
+    a_variable_without_a_value_passes_only_if_no_rule_needs_it: [],
     null_for_raw_exec_means_the_default: [],
 }
 
@@ -467,6 +468,18 @@ fn agents_that_were_not_seen_do_not_pass() {
         std::fs::write(dir.join("main.tf"), main).unwrap();
         let (code, text) = lint_command(dir, "--fail-on=broken", dir);
         assert_eq!(code, exit, "{text}");
+    }
+}
+
+fn a_variable_without_a_value_passes_only_if_no_rule_needs_it() {
+    for (edit, exit) in [
+        ("faults/variable-without-value.edit", 31),
+        ("near/variable-without-value.no-rule-needs-it.edit", 0),
+    ] {
+        let scratch = edited(&fixtures().join(edit));
+        let (code, text) = lint_command(scratch.path(), "--fail-on=error", scratch.path());
+        assert_eq!(code, exit, "{text}");
+        assert_eq!(text.contains("no value"), exit == 31, "{text}");
     }
 }
 

@@ -295,12 +295,15 @@ fn terraform_itself_rejects_the_same_old_syntax() {
 }
 
 fn lint_begins_with_the_variables_that_have_no_value() {
-    let text = "variable \"key\" {}\nvariable \"image\" {}\nresource \"aws_instance\" \"server\" {\n  ami      = var.image\n  key_name = var.key\n}\n";
-    let dir = folder(&[("main.tf", text), ("example.tfvars", "image = \"ami-1\"\n")]);
+    let text = "variable \"key\" {}\nvariable \"size\" {}\nresource \"aws_instance\" \"server\" {\n  instance_type = var.size\n  key_name = var.key\n}\n";
+    let dir = folder(&[
+        ("main.tf", text),
+        ("example.tfvars", "size = \"t3.small\"\n"),
+    ]);
     let (_, printed) = rehearse(dir.path(), &["lint"], &[]);
-    let warning = "warning: not everything is checked, because variables have no value: `image`\n  hint: --var-file ";
+    let warning = "warning: not everything is checked, because variables have no value: `size`\n  hint: --var-file ";
     assert!(printed.contains(warning), "{printed}");
-    let (_, printed) = rehearse(dir.path(), &["lint", "--var", "image=ami-1"], &[]);
+    let (_, printed) = rehearse(dir.path(), &["lint", "--var", "size=t3.small"], &[]);
     assert!(!printed.contains("not everything"), "{printed}");
 }
 

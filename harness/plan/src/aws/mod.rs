@@ -40,13 +40,14 @@ pub use self::machines::ansible::{playbook_near, runs_ansible};
 pub use self::machines::packer::PackerImage;
 pub(crate) use self::machines::packer::PackerTemplates;
 pub(crate) use self::machines::processors::arch_of;
-pub(crate) use self::machines::provisioning::folder_files;
 pub use self::machines::provisioning::{CopiedFile, ProvisioningStep};
+pub(crate) use self::machines::provisioning::{all_provisioners, folder_files};
 pub use self::machines::{
     InstanceMetadataOptions, MachineVolume, PlannedMachine, UserData, UserDataRollout,
 };
 pub use self::needed::affects_output;
 pub(crate) use self::network::acls::blocks_internet;
+pub(crate) use self::network::admission::{AttachedGroups, includes_internet};
 pub(crate) use self::network::balancers::open_listeners;
 pub use self::network::cloud::cloud_join_with_consul;
 pub use self::network::consul::consul_join_problems;
@@ -60,6 +61,7 @@ pub(crate) use self::network::permissions::{
     distrusts_ec2, may_not_describe, place_of_policy, reads_all_parameters,
 };
 pub use self::network::subnets::PossibleSubnet;
+pub(crate) use self::network::written_rules::causes_in_rules;
 pub use self::roles::other_programs::sets_up_nomad;
 pub use self::secrets::secrets_of_variables;
 pub use self::text::not_downloaded;
@@ -157,7 +159,7 @@ impl AwsCluster {
             region: region(configuration, &machines),
             workspace: configuration.workspace.clone(),
             machines,
-            rules: network::firewall::rules(configuration),
+            rules: network::written_rules::rules(configuration),
             rules_are_whole: network::firewall::are_all_rules_known(configuration),
             groups: network::firewall::groups(configuration),
             outputs: configuration.outputs.keys().cloned().collect(),

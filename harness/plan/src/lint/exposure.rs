@@ -1,4 +1,4 @@
-//! The rule about an API without ACLs that the internet reaches.
+//! The rules about an API without ACLs that the internet reaches, or may reach.
 
 use regex::regex;
 use rehearse_hcl::source::Site;
@@ -8,19 +8,89 @@ use rehearse_shell::ScriptWords;
 use super::subject::{Subject, downloads_settings, per_machine};
 use super::{Hit, LintImpact, LintSeverity, Rule};
 use crate::aws::{
-    PlannedMachine, ProvisioningStep, PublicAddress, RulePeer, folder_files, open_listeners,
+    AttachedGroups, PlannedMachine, ProvisioningStep, PublicAddress, RulePeer, folder_files,
+    includes_internet, open_listeners,
 };
 
-pub(super) const RULES: &[Rule] = &[Rule {
-    id: "api-open-without-acls",
-    severity: LintSeverity::Error,
-    effect: LintImpact::Exposed,
-    why: "anybody can run any program on the clients, with their roles on AWS, and read all jobs and variables. Scanners find such an API within hours",
-    mend: "set `acl { enabled = true }` on all agents, and bootstrap once. Allow the port only from the operator's network, or make the load balancer `internal`",
-    check: exposed,
-}];
+/// The rule that reports an API without ACLs that the internet may reach.
+pub(super) const UNKNOWN: &str = "api-exposure-unknown";
+
+pub(super) const RULES: &[Rule] = &[
+    Rule {
+        id: "api-open-without-acls",
+        severity: LintSeverity::Error,
+        effect: LintImpact::Exposed,
+        why: "anybody can run any program on the clients, with their roles on AWS, and read all jobs and variables. Scanners find such an API within hours",
+        mend: "set `acl { enabled = true }` on all agents, and bootstrap once. Allow the port only from the operator's network, or make the load balancer `internal`",
+        check: exposed,
+    },
+    Rule {
+        id: UNKNOWN,
+        severity: LintSeverity::Note,
+        effect: LintImpact::Unjudged,
+        why: "if the internet reaches an API without ACLs, anybody can run any program on the clients",
+        mend: "set `acl { enabled = true }` on all agents, and bootstrap once. Or set the unknown value with `-var` or `--assume`. If you know that the way is closed, write `# rehearse:ignore api-exposure-unknown ...`",
+        check: possibly_exposed,
+    },
+];
+
+/// A way from the internet to an agent's API.
+struct Way {
+    site: Site,
+    through: String,
+    /// What is unknown, unless the way is certainly open.
+    doubt: Option<String>,
+}
 
 fn exposed(subject: &Subject<'_>) -> Vec<Hit> {
+    let lack_of = lack_of_protection(subject);
+    per_machine(subject.machines(), |machine| {
+        let Some(lack) = lack_of(machine) else {
+            return Vec::new();
+        };
+        let certain = ways_to_api(subject, machine)
+            .into_iter()
+            .filter(|way| way.doubt.is_none());
+        Vec::from_iter(certain.map(|Way { site, through, .. }| {
+            (
+                site,
+                format!("the internet reaches the API through {through}, and {lack}"),
+            )
+        }))
+    })
+}
+
+fn possibly_exposed(subject: &Subject<'_>) -> Vec<Hit> {
+    let lack_of = lack_of_protection(subject);
+    per_machine(subject.machines(), |machine| {
+        // An agent that was not seen has a rule of its own.
+        let Some(lack) = lack_of(machine).filter(|_| !machine.agent.is_unseen()) else {
+            return Vec::new();
+        };
+        let mut problems = Vec::new();
+        for Way {
+            site,
+            through,
+            doubt,
+        } in ways_to_api(subject, machine)
+        {
+            // A way that is certainly open is the worse finding.
+            let Some(doubt) = doubt else {
+                return Vec::new();
+            };
+            problems.push((
+                site,
+                format!("{lack}, and the internet may reach the API through {through}: {doubt}"),
+            ));
+        }
+        problems
+    })
+}
+
+/// Returns a function that says why the API of a machine counts as unprotected, if it does.
+pub(super) fn lack_of_protection(
+    subject: &Subject<'_>,
+) -> impl Fn(&PlannedMachine) -> Option<&'static str> {
     let mut resources = subject.configuration.managed();
     let may_be_protected = resources.any(|resource| resource.id.kind.starts_with("nomad_acl_"))
         || subject
@@ -32,21 +102,12 @@ fn exposed(subject: &Subject<'_>) -> Vec<Hit> {
             .iter()
             .any(|machine| is_protected(machine).is_none())
             && has_file_with_acls(subject);
-    per_machine(subject.machines(), |machine| {
-        let lack = match is_protected(machine) {
-            Some(false) => "ACLs are off",
-            // They are off by default.
-            None if !may_be_protected => "nothing that was read turns ACLs on",
-            _ => return Vec::new(),
-        };
-        let ways = ways_to_api(subject, machine).into_iter();
-        Vec::from_iter(ways.map(|(site, way)| {
-            (
-                site,
-                format!("the internet reaches the API through {way}, and {lack}"),
-            )
-        }))
-    })
+    move |machine| match is_protected(machine) {
+        Some(false) => Some("ACLs are off"),
+        // They are off by default.
+        None if !may_be_protected => Some("nothing that was read turns ACLs on"),
+        _ => None,
+    }
 }
 
 /// Returns whether an agent has ACLs or mutual TLS, or may have; `None` if not all its settings are known.
@@ -83,33 +144,45 @@ fn has_file_with_acls(subject: &Subject<'_>) -> bool {
     files.iter().any(|file| block.is_match(&file.text))
 }
 
-/// Returns the place and a description of each way from the internet to an agent's API.
-fn ways_to_api(subject: &Subject<'_>, machine: &PlannedMachine) -> Vec<(Site, String)> {
+/// Returns each way from the internet to an agent's API that is or may be open.
+fn ways_to_api(subject: &Subject<'_>, machine: &PlannedMachine) -> Vec<Way> {
+    let Subject {
+        configuration,
+        cluster,
+        ..
+    } = subject;
     let Some(port) = public_port(machine) else {
         return Vec::new();
     };
     let mut ways = Vec::new();
-    for listener in open_listeners(subject.configuration, subject.cluster, machine, port) {
-        let way = format!("port {} of `{}`", listener.port, listener.balancer.address);
-        ways.push((listener.site, way));
+    for listener in open_listeners(configuration, cluster, machine, port) {
+        ways.push(Way {
+            site: listener.site,
+            through: format!("port {} of `{}`", listener.port, listener.balancer.address),
+            doubt: listener.doubt,
+        });
     }
 
     // A group that opens all ports does not show that the machine runs Nomad.
     if machine.role.is_none() && machine.agent.is_unseen() {
         return ways;
     }
-    let rules = subject.cluster.certain_rules_to(&machine.groups, port);
-    for rule in rules.filter(|rule| rule.is_world()) {
-        let is_reached = if matches!(&rule.peer, RulePeer::Cidr(cidr) if cidr.contains(':')) {
-            has_ipv6_address(subject, machine)
-        } else {
-            PublicAddress::of(subject.configuration, machine) != PublicAddress::Absent
+    let has_ipv4 = || PublicAddress::of(configuration, machine) != PublicAddress::Absent;
+    let groups = AttachedGroups::of_machine(configuration, machine);
+    for opening in groups.openings(configuration, cluster, port, includes_internet) {
+        let is_reached = match opening.rule {
+            Some((_, RulePeer::Cidr(cidr))) if cidr.contains(':') => {
+                has_ipv6_address(subject, machine)
+            }
+            Some((_, RulePeer::Cidr(_))) => has_ipv4(),
+            _ => has_ipv4() || has_ipv6_address(subject, machine),
         };
         if is_reached {
-            ways.push((
-                rule.site.clone(),
-                format!("port {port} of `{}`", rule.group),
-            ));
+            ways.push(Way {
+                site: opening.rule.map_or(&machine.site, |(site, _)| site).clone(),
+                through: format!("port {port} of `{}`", opening.group),
+                doubt: opening.doubt,
+            });
         }
     }
     ways

@@ -6,7 +6,7 @@ use rehearse_nomad::spec::{HTTP_PORT, RPC_PORT, Role, SERF_PORT};
 
 use super::subject::Subject;
 use super::{Hit, LintImpact, LintSeverity, Rule};
-use crate::aws::{PlannedMachine, RuleDirection, RulePeer, SecurityGroupRule};
+use crate::aws::{AttachedGroups, PlannedMachine, RuleDirection, RulePeer, SecurityGroupRule};
 
 /// A port of an agent: its key in the configuration, and its default number.
 type Listener = (&'static str, u16);
@@ -72,16 +72,10 @@ fn port_number(machine: &PlannedMachine, (key, default): Listener) -> Option<u16
 }
 
 fn open_to_world(subject: &Subject<'_>) -> Vec<Hit> {
+    let agents = agents_with_groups(subject);
     let mut hits = Vec::new();
     for rule in certain_ingress(subject).filter(|rule| rule.is_world()) {
-        let machines = subject.machines().iter();
-        let mut ports = machines
-            .filter(|machine| {
-                machine.groups.contains(&rule.group) && !machine.runs_another_program()
-            })
-            .flat_map(|machine| [HTTP, RPC, SERF].map(|port| port_number(machine, port)))
-            .flatten();
-        if ports.any(|port| rule.covers("tcp", port.into()) || rule.covers("udp", port.into())) {
+        if is_about_agents(rule, &agents) {
             let message = format!(
                 "`{}` opens the agents' ports to the whole internet",
                 rule.group
@@ -90,6 +84,37 @@ fn open_to_world(subject: &Subject<'_>) -> Vec<Hit> {
         }
     }
     hits
+}
+
+/// Returns the machines that may run Nomad, with their security groups.
+pub(super) fn agents_with_groups<'a>(
+    subject: &Subject<'a>,
+) -> Vec<(&'a PlannedMachine, AttachedGroups)> {
+    let agents = subject
+        .machines()
+        .iter()
+        .filter(|machine| !machine.runs_another_program());
+    agents
+        .map(|machine| {
+            (
+                machine,
+                AttachedGroups::of_machine(subject.configuration, machine),
+            )
+        })
+        .collect()
+}
+
+/// Returns whether a rule is in a group of one of these agents, and covers one of its ports.
+pub(super) fn is_about_agents(
+    rule: &SecurityGroupRule,
+    agents: &[(&PlannedMachine, AttachedGroups)],
+) -> bool {
+    agents
+        .iter()
+        .filter(|(_, groups)| groups.contains(&rule.group))
+        .flat_map(|(machine, _)| [HTTP, RPC, SERF].map(|port| port_number(machine, port)))
+        .flatten()
+        .any(|port| rule.covers("tcp", port.into()) || rule.covers("udp", port.into()))
 }
 
 fn certain_ingress<'a>(subject: &Subject<'a>) -> impl Iterator<Item = &'a SecurityGroupRule> {

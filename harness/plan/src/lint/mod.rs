@@ -1,7 +1,7 @@
 //! Finds mistakes in a cluster's configuration before the cluster is created. Each file here contains a
 //! table of rules. A rule uses the parsed configuration (`aws::AwsCluster`), never AWS itself. Unknown
-//! parts are not checked, which `agent-configuration-unseen`, `variable-without-value` and
-//! `not-evaluated` report.
+//! parts are not checked, which `agent-configuration-unseen`, `api-exposure-unknown`,
+//! `variable-without-value` and `not-evaluated` report. `needed.rs` lists the arguments that rules read.
 //!
 //! A comment `# rehearse:ignore RULE reason` in the same line or the one above suppresses a finding.
 
@@ -17,6 +17,7 @@ mod jobs;
 mod joining;
 mod key_files;
 mod keys;
+mod needed;
 mod network;
 mod obstacles;
 mod script;
@@ -28,7 +29,7 @@ mod unknown;
 mod values;
 mod versions;
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::path::Path;
 
 use rehearse_hcl::source::Site;
@@ -155,9 +156,14 @@ impl LintFinding {
         self.rule == transport::UNSEEN
     }
 
-    /// Returns whether it is about how agents find each other.
-    pub fn is_about_joining(&self) -> bool {
-        joining::RULES.iter().any(|rule| rule.id == self.rule)
+    /// Returns whether it reports an API without ACLs that the internet may reach.
+    pub fn is_unknown_exposure(&self) -> bool {
+        self.rule == exposure::UNKNOWN
+    }
+
+    /// Returns whether it reports a variable without a value that a rule needs.
+    pub fn is_missing_variable(&self) -> bool {
+        self.rule == unknown::WITHOUT_VALUE
     }
 }
 
@@ -193,6 +199,14 @@ pub fn nomad_version(
 ) -> Option<(semver::Version, Site)> {
     let found = Subject::new(configuration, cluster, &[]).version?;
     Some((found.version, found.site))
+}
+
+/// Returns the names of the variables that have no value, and that a rule needs.
+pub fn missing_variables(
+    configuration: &TerraformConfiguration,
+    cluster: &AwsCluster,
+) -> BTreeSet<String> {
+    needed::missing_variables(&Subject::new(configuration, cluster, &[]))
 }
 
 /// Checks a configuration, and the jobs for its cluster, with all rules. Findings are sorted by their

@@ -1,6 +1,7 @@
 //! Rules about access to the internet, which a boot script needs to install programs.
 
 use std::collections::BTreeMap;
+use std::net::IpAddr;
 
 use regex::regex;
 use rehearse_hcl::value::Value;
@@ -22,19 +23,31 @@ pub(super) const RULES: &[Rule] = &[Rule {
 
 fn machines_without_internet(subject: &Subject<'_>) -> Vec<Hit> {
     let configuration = subject.configuration;
-    let mut kinds = configuration.resources.iter().map(|all| &all.id.kind);
-    // AWS endpoints may be sufficient. Missing modules may contain routes.
-    if kinds.any(|kind| kind == "aws_vpc_endpoint") || configuration.may_lack("aws_route_table") {
+    // AWS endpoints may be sufficient.
+    if configuration.has("aws_vpc_endpoint") || configuration.may_lack("aws_vpc_endpoint") {
         return Vec::new();
     }
     per_machine(subject.machines(), |machine| {
         let command = command_that_needs_internet(machine)?;
         let why = machine.spots.iter().find_map(|possible| {
-            closed(configuration, machine, &possible.subnet)
-                .or_else(|| blocks_internet(configuration, &possible.subnet))
+            match way_out(configuration, machine, &possible.subnet) {
+                WayOut::Closed(why) => Some(why),
+                WayOut::Open | WayOut::Unknown => blocks_internet(configuration, &possible.subnet),
+            }
         })?;
         let message = format!("{why}, but the boot script needs the internet: `{command}`");
         Some((machine.site.clone(), message))
+    })
+}
+
+/// Returns whether a machine needs the internet, and it is not known whether its subnet leads there.
+pub(super) fn has_unknown_route(subject: &Subject<'_>) -> bool {
+    subject.machines().iter().any(|machine| {
+        let mut ways = machine
+            .spots
+            .iter()
+            .map(|possible| way_out(subject.configuration, machine, &possible.subnet));
+        ways.any(|way| way == WayOut::Unknown) && command_that_needs_internet(machine).is_some()
     })
 }
 
@@ -70,117 +83,204 @@ fn command_that_needs_internet(machine: &PlannedMachine) -> Option<String> {
     None
 }
 
-/// Where a subnet sends packets for the internet.
-enum Route {
-    Missing,
-    InternetGateway,
-    /// With the address of its resource.
-    NatGateway(String),
+/// Whether a machine reaches the internet.
+#[derive(PartialEq)]
+enum WayOut {
+    Open,
+    /// Each table and route on the way was read. The text says what is missing.
+    Closed(String),
+    Unknown,
 }
 
-/// Returns why a subnet has no access to the internet; `None` if it has, or may have.
-fn closed(
+/// The arguments of a route.
+type Route = BTreeMap<String, Value>;
+
+fn way_out(
     configuration: &TerraformConfiguration,
     machine: &PlannedMachine,
     subnet: &str,
-) -> Option<String> {
-    match route_of(configuration, subnet)? {
-        Route::Missing => Some(format!("`{subnet}` has no route to the internet")),
-        Route::InternetGateway
-            if has_address(configuration, machine, configuration.resource(subnet)?) =>
-        {
-            None
+) -> WayOut {
+    let missing = format!("`{subnet}` has no route to the internet");
+    best_way(configuration, subnet, missing, |route| {
+        if let Some(gateway) = addresses(route.get("nat_gateway_id")).first() {
+            return way_of_nat_gateway(configuration, gateway);
         }
-        Route::InternetGateway => Some(format!(
-            "the machine has no public address, which the internet gateway of `{subnet}` requires"
-        )),
-        Route::NatGateway(address) => {
-            let gateway = configuration.resource(&address)?;
-            let its_subnet = reference(gateway, "subnet_id")?;
-            match route_of(configuration, &its_subnet)? {
-                Route::NatGateway(next) if next != address => None,
-                Route::InternetGateway => None,
-                Route::Missing | Route::NatGateway(_) => Some(format!(
-                    "`{address}` is in `{its_subnet}` ({}), which has no route to an internet gateway",
-                    gateway.site_of("subnet_id")
-                )),
-            }
+        match configuration.resource(subnet) {
+            _ if !leads_to_internet_gateway(route) => WayOut::Unknown,
+            Some(own) if !has_address(configuration, machine, own) => WayOut::Closed(format!(
+                "the machine has no public address, which the internet gateway of `{subnet}` requires"
+            )),
+            _ => WayOut::Open,
         }
+    })
+}
+
+fn way_of_nat_gateway(configuration: &TerraformConfiguration, address: &str) -> WayOut {
+    let Some(gateway) = configuration.resource(address) else {
+        return WayOut::Unknown;
+    };
+    let Some(subnet) = reference(gateway, "subnet_id") else {
+        return WayOut::Unknown;
+    };
+    let missing = format!(
+        "`{address}` is in `{subnet}` ({}), which has no route to an internet gateway",
+        gateway.site_of("subnet_id")
+    );
+    best_way(configuration, &subnet, missing.clone(), |route| {
+        if leads_to_internet_gateway(route) {
+            WayOut::Open
+        } else if addresses(route.get("nat_gateway_id")) == [address] {
+            WayOut::Closed(missing.clone())
+        } else {
+            WayOut::Unknown
+        }
+    })
+}
+
+/// Returns the best of the ways that `follow` finds for a subnet's routes to public addresses. `missing` says that it has
+/// no such route.
+fn best_way(
+    configuration: &TerraformConfiguration,
+    subnet: &str,
+    missing: String,
+    follow: impl Fn(&Route) -> WayOut,
+) -> WayOut {
+    let Some(routes) = routes_of(configuration, subnet) else {
+        return WayOut::Unknown;
+    };
+    let mut best = WayOut::Closed(missing);
+    for route in routes {
+        let way = match destination(route) {
+            Destination::Private => continue,
+            Destination::Ipv6 => WayOut::Unknown,
+            Destination::Everywhere => follow(route),
+            // The machine may need other addresses than these.
+            Destination::Other => match follow(route) {
+                WayOut::Open => WayOut::Unknown,
+                way => way,
+            },
+        };
+        match way {
+            WayOut::Open => return way,
+            _ if best == WayOut::Unknown => {}
+            _ => best = way,
+        }
+    }
+    best
+}
+
+fn leads_to_internet_gateway(route: &Route) -> bool {
+    let gateways = addresses(route.get("gateway_id"));
+    gateways
+        .iter()
+        .any(|target| target.contains("internet_gateway"))
+}
+
+/// The addresses that a route is for.
+enum Destination {
+    /// `0.0.0.0/0`.
+    Everywhere,
+    Private,
+    /// Public IPv6 addresses, with which a machine needs no public IPv4 address.
+    Ipv6,
+    /// Some public addresses, a prefix list, or an unknown value.
+    Other,
+}
+
+fn destination(route: &Route) -> Destination {
+    let given = |names: [&str; 2]| {
+        let mut values = names.into_iter().filter_map(|name| route.get(name));
+        values.find(|value| **value != Value::Null && value.as_str() != Some(""))
+    };
+    let ipv6 = given(["ipv6_cidr_block", "destination_ipv6_cidr_block"]);
+    let cidr = given(["cidr_block", "destination_cidr_block"])
+        .or(ipv6)
+        .and_then(Value::as_str);
+    let address = cidr.and_then(|cidr| cidr.split_once('/')?.0.parse().ok());
+    match address {
+        _ if cidr == Some("0.0.0.0/0") => Destination::Everywhere,
+        Some(IpAddr::V4(address)) if address.is_private() => Destination::Private,
+        Some(IpAddr::V6(address)) if address.is_unique_local() => Destination::Private,
+        _ if ipv6.is_some() => Destination::Ipv6,
+        _ => Destination::Other,
     }
 }
 
-/// Returns `None` if the route is unknown, or of another kind.
-fn route_of(configuration: &TerraformConfiguration, subnet: &str) -> Option<Route> {
+/// Returns the routes of a subnet, or `None` if it may have more.
+fn routes_of<'c>(
+    configuration: &'c TerraformConfiguration,
+    subnet: &str,
+) -> Option<Vec<&'c Route>> {
+    // A missing module or an unknown `count` may hide routes, tables and associations.
+    if configuration.may_lack("_route") || configuration.has("aws_vpn_gateway_route_propagation") {
+        return None;
+    }
+    let table = table_of(configuration, subnet)?;
+    let mut routes = Vec::new();
+    if let Some(block) = configuration.resource(&table) {
+        if block.given("propagating_vgws").is_some() {
+            return None;
+        }
+        if let Some(inline) = block.given("route") {
+            for route in inline.elements()? {
+                routes.push(route.attributes()?);
+            }
+        }
+    }
+    for route in configuration.resources_of_type("aws_route") {
+        let owner =
+            reference(route, "route_table_id").and_then(|name| known_table(configuration, &name));
+        // A route of an unknown table may belong to this one.
+        if owner.is_none_or(|owner| owner == table) {
+            routes.push(&route.value.attributes);
+        }
+    }
+    Some(routes)
+}
+
+/// Returns the route table of a subnet, if the configuration creates both.
+fn table_of(configuration: &TerraformConfiguration, subnet: &str) -> Option<String> {
     let managed = |kind| configuration.resources_of_type(kind);
     let own = managed("aws_subnet").find(|resource| resource.address == subnet)?;
     let vpc = reference(own, "vpc_id")?;
     managed("aws_vpc").find(|resource| resource.address == vpc)?;
-    // An association with an unknown subnet or table may belong to this subnet.
+
     let associated = managed("aws_route_table_association")
         .find(|association| addresses(association.field("subnet_id")).contains(&own.address));
     let table = match associated {
         Some(association) => reference(association, "route_table_id")?,
+        // An association with an unknown subnet may belong to this one.
         None if managed("aws_route_table_association")
             .any(|association| is_unknown(association, "subnet_id"))
-            || configuration.has("aws_main_route_table_association")
-            || configuration.has("aws_default_route_table") =>
+            || configuration.has("aws_main_route_table_association") =>
         {
             return None;
         }
         None => format!("{vpc}.main_route_table_id"),
     };
-    let of_table = managed("aws_route_table").find(|resource| resource.address == table);
-    let inline = of_table.and_then(|table| table.field("route"));
-    if matches!(inline, Some(Value::Unknown(_))) {
-        return None;
-    }
-    let inline = inline.and_then(Value::elements).unwrap_or_default();
-    let inline = inline.iter().filter_map(Value::attributes);
-    let routes = managed("aws_route").filter(|route| {
-        let named = addresses(route.field("route_table_id"));
-        let main = named
-            .iter()
-            .any(|name| name.starts_with(&vpc) && name.contains("route_table_id"));
-        named.contains(&table)
-            || (main && table.starts_with(&vpc))
-            || is_unknown(route, "route_table_id")
-    });
-    let routes: Vec<_> = inline
-        .chain(routes.map(|route| &route.value.attributes))
-        .collect();
-    // With IPv6, the machine may reach what it needs.
-    if routes.iter().any(|route| is_ipv6_route(route)) {
-        return None;
-    }
-    let Some(internet_route) = routes.into_iter().find(|route| is_ipv4_route(route)) else {
-        return Some(Route::Missing);
+    known_table(configuration, &table)
+}
+
+/// Returns the address of a table's block, or the name of a VPC's default table if that has no block. Returns `None` if the
+/// configuration does not create the table.
+fn known_table(configuration: &TerraformConfiguration, name: &str) -> Option<String> {
+    let Some(vpc) = vpc_of_default_table(name) else {
+        let table = configuration
+            .resource(name)
+            .filter(|table| !table.id.data)?;
+        return Some(table.address.clone());
     };
-    let gateways = addresses(internet_route.get("gateway_id"));
-    if gateways
-        .iter()
-        .any(|target| target.contains("internet_gateway"))
-    {
-        return Some(Route::InternetGateway);
+    for table in configuration.resources_of_type("aws_default_route_table") {
+        if vpc_of_default_table(&reference(table, "default_route_table_id")?)? == vpc {
+            return Some(table.address.clone());
+        }
     }
-    let nat = addresses(internet_route.get("nat_gateway_id"))
-        .into_iter()
-        .next()?;
-    Some(Route::NatGateway(nat))
+    Some(format!("{vpc}.default_route_table_id"))
 }
 
-/// Returns whether a route is for all IPv6 addresses.
-fn is_ipv6_route(route: &BTreeMap<String, Value>) -> bool {
-    let fields = ["ipv6_cidr_block", "destination_ipv6_cidr_block"].into_iter();
-    let mut to = fields.filter_map(|name| route.get(name)?.to_text());
-    to.any(|cidr| cidr == "::/0")
-}
-
-/// Returns whether a route is, or may be, for all IPv4 addresses.
-fn is_ipv4_route(route: &BTreeMap<String, Value>) -> bool {
-    ["cidr_block", "destination_cidr_block"]
-        .iter()
-        .find_map(|name| route.get(*name).filter(|value| **value != Value::Null))
-        .is_some_and(|cidr| cidr.to_text().is_none_or(|cidr| cidr == "0.0.0.0/0"))
+fn vpc_of_default_table(name: &str) -> Option<&str> {
+    name.strip_suffix(".main_route_table_id")
+        .or_else(|| name.strip_suffix(".default_route_table_id"))
 }
 
 /// Returns whether a field has no known value.

@@ -200,7 +200,7 @@ const ALLOWED_WORDS: &[&str] = &[
     "server",
 ];
 
-fn names_nomads_version(name: &str) -> bool {
+pub(super) fn names_nomads_version(name: &str) -> bool {
     let rest = name.split_once("nomad").map_or("", |(_, rest)| rest);
     rest.split_once("version").is_some_and(|(between, _)| {
         let mut words = between.split(['_', '-']);

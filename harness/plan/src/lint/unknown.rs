@@ -2,13 +2,16 @@
 
 use std::collections::BTreeMap;
 
-use rehearse_hcl::value::{Cause, Value, Why};
+use rehearse_hcl::value::{Cause, Why};
 
+use super::needed::{is_missing, missing_variables};
 use super::subject::{Subject, list_names};
 use super::{Hit, LintImpact, LintSeverity, Rule};
 
 /// The rule that reports missing modules.
 pub(super) const NOT_DOWNLOADED: &str = "module-not-downloaded";
+/// The rule that reports variables without a value that other rules need.
+pub(super) const WITHOUT_VALUE: &str = "variable-without-value";
 
 pub(super) const RULES: &[Rule] = &[
     Rule {
@@ -27,10 +30,10 @@ pub(super) const RULES: &[Rule] = &[
         },
     },
     Rule {
-        id: "variable-without-value",
+        id: WITHOUT_VALUE,
         severity: LintSeverity::Note,
         effect: LintImpact::Unjudged,
-        why: "what depends on the value was not checked",
+        why: "a rule needs the value, so what depends on it was not checked",
         mend: "set it with `-var NAME=VALUE` or `-var-file FILE`",
         check: variables,
     },
@@ -56,27 +59,21 @@ pub(super) const RULES: &[Rule] = &[
 /// (`discovery-without-role`).
 const WRITTEN_OUT: &str = "data.aws_iam_policy_document.";
 
-/// Returns whether the cause is that this variable has no value.
-fn is_missing(cause: &Cause, name: &str) -> bool {
-    cause.why == Why::NoValue && cause.what.strip_prefix("var.") == Some(name)
-}
-
 fn variables(subject: &Subject<'_>) -> Vec<Hit> {
     let mut hits = Vec::new();
-    for (name, variable) in &subject.configuration.variables {
-        if let Value::Unknown(unknown) = &variable.value
-            && unknown.causes.iter().any(|cause| is_missing(cause, name))
-        {
-            let parts = subject.configuration.unevaluated.iter();
-            let parts = parts.filter(|part| is_missing(&part.cause, name));
-            let mut addresses = Vec::from_iter(parts.map(|part| part.address.clone()));
-            addresses.dedup();
-            let mut message = format!("variable `{name}` has no value");
-            if !addresses.is_empty() {
-                message += &format!("; therefore unknown: {}", list_names(&addresses));
-            }
-            hits.push(Hit::new(&variable.site, message));
+    for name in missing_variables(subject) {
+        let parts = subject.configuration.unevaluated.iter();
+        let parts = parts.filter(|part| is_missing(&part.cause, &name));
+        let mut addresses = Vec::from_iter(parts.map(|part| part.address.clone()));
+        addresses.dedup();
+        let mut message = format!("variable `{name}` has no value");
+        if !addresses.is_empty() {
+            message += &format!("; therefore unknown: {}", list_names(&addresses));
         }
+        hits.push(Hit::new(
+            &subject.configuration.variables[&name].site,
+            message,
+        ));
     }
     hits
 }

@@ -1,11 +1,11 @@
-//! Load balancers through which anybody on the internet reaches a port of a machine. Where a value is not known, there
-//! is no such way.
+//! Load balancers through which anybody on the internet reaches, or may reach, a port of a machine.
 
 use rehearse_hcl::source::Site;
 use rehearse_hcl::value::Value;
 use rehearse_terraform::{Resource, TerraformConfiguration};
 
-use super::firewall::may_contain_private_addresses;
+use super::admission::{AttachedGroups, Opening, includes_internet};
+use super::firewall::{is_internet, may_contain_private_addresses};
 use crate::aws::machines::whole_number;
 use crate::aws::{AwsCluster, PlannedMachine, RulePeer, addresses, flattened};
 
@@ -15,11 +15,13 @@ pub(crate) struct OpenListener<'a> {
     pub port: usize,
     /// Where it forwards.
     pub site: Site,
+    /// What is unknown, unless the way is certainly open.
+    pub doubt: Option<String>,
     /// Whether the machine sees the address of the caller, and not that of the balancer.
     keeps_source: bool,
 }
 
-/// Returns the listeners that lead from the internet to a TCP port of a machine.
+/// Returns the listeners that lead or may lead from the internet to a TCP port of a machine.
 pub(crate) fn open_listeners<'a>(
     configuration: &'a TerraformConfiguration,
     cluster: &AwsCluster,
@@ -39,8 +41,14 @@ pub(crate) fn open_listeners<'a>(
     for group in of_kind(configuration, "target_group").filter(|group| target.is_in(group)) {
         listeners.extend(listeners_for(configuration, group));
     }
-    listeners.retain(|listener| {
-        listener.is_public(cluster) && listener.is_admitted(cluster, machine, port)
+    listeners.retain_mut(|listener| {
+        let public = listener.is_public(configuration, cluster);
+        let admitted = listener.is_admitted(configuration, cluster, machine, port);
+        if public == Ok(false) || admitted == Ok(false) {
+            return false;
+        }
+        listener.doubt = public.and(admitted).err();
+        true
     });
     listeners
 }
@@ -115,6 +123,7 @@ impl<'a> BalancerTarget<'a> {
                         balancer,
                         port,
                         site: balancer.site_of(&block),
+                        doubt: None,
                         keeps_source: false,
                     });
                 }
@@ -149,6 +158,7 @@ fn listeners_for<'a>(
             balancer,
             port: *whole_number(listener, "port").known()?,
             site,
+            doubt: None,
             keeps_source: is_for_networks(balancer) && keeps_source(group),
         })
     });
@@ -175,7 +185,7 @@ fn is_for_anybody(rule: &Resource) -> bool {
         let sources = format!("{condition}.source_ip[0].values");
         let mut networks = rule.list(&sources).iter().filter_map(Value::as_str);
         rule.field(&format!("{condition}.http_header[0]")).is_none()
-            && (rule.field(&sources).is_none() || networks.any(|cidr| cidr.ends_with("/0")))
+            && (rule.field(&sources).is_none() || networks.any(is_internet))
     };
     !rule.is_unknown("condition") && blocks(rule, "condition").all(is_open)
 }
@@ -195,38 +205,76 @@ fn keeps_source(group: &Resource) -> bool {
 }
 
 impl OpenListener<'_> {
-    fn groups(&self) -> Vec<String> {
-        addresses(self.balancer.field("security_groups"))
-    }
-
-    fn is_public(&self, cluster: &AwsCluster) -> bool {
-        let internal = self.balancer.given("internal");
-        if internal.is_some_and(|internal| internal.as_bool() != Some(false)) {
-            return false;
+    /// Returns `None` for a network balancer without groups, which lets everybody in.
+    fn groups(&self, configuration: &TerraformConfiguration) -> Option<AttachedGroups> {
+        let named = addresses(self.balancer.field("security_groups"));
+        if named.is_empty() && is_for_networks(self.balancer) {
+            return None;
         }
-        let groups = self.groups();
-        // Other balancers without a group get the default one of their VPC.
-        groups.is_empty() && is_for_networks(self.balancer)
-            || u16::try_from(self.port).is_ok_and(|port| {
-                cluster
-                    .certain_rules_to(&groups, port)
-                    .any(|rule| rule.is_world())
-            })
+        let subnets = addresses(self.balancer.field("subnets"));
+        Some(AttachedGroups::named_or_default(
+            configuration,
+            named,
+            &subnets,
+        ))
     }
 
-    /// Returns whether the machine's security groups let in what it forwards.
-    fn is_admitted(&self, cluster: &AwsCluster, machine: &PlannedMachine, port: u16) -> bool {
-        cluster
-            .certain_rules_to(&machine.groups, port)
-            .any(|rule| match &rule.peer {
-                RulePeer::Group(group) => self.groups().contains(group),
-                _ if self.keeps_source => rule.is_world(),
-                RulePeer::Cidr(cidr) => {
-                    !cidr.ends_with("/32") && may_contain_private_addresses(cidr)
-                }
-                RulePeer::Unknown(expression) => expression.ends_with(".cidr_block"),
-            })
+    /// The error says what is unknown.
+    fn is_public(
+        &self,
+        configuration: &TerraformConfiguration,
+        cluster: &AwsCluster,
+    ) -> Result<bool, String> {
+        let is_internal = self
+            .balancer
+            .given("internal")
+            .map_or(Some(false), Value::as_bool);
+        let Ok(port) = u16::try_from(self.port) else {
+            return Ok(false);
+        };
+        let is_open = self.groups(configuration).map_or(Ok(true), |groups| {
+            is_any_open(&groups.openings(configuration, cluster, port, includes_internet))
+        });
+        match (is_internal, is_open) {
+            (Some(true), _) | (_, Ok(false)) => Ok(false),
+            (Some(false), is_open) => is_open,
+            (None, _) => Err("it is not known whether it is `internal`".to_owned()),
+        }
     }
+
+    /// Returns whether the machine's security groups let in what it forwards. The error says what is unknown.
+    fn is_admitted(
+        &self,
+        configuration: &TerraformConfiguration,
+        cluster: &AwsCluster,
+        machine: &PlannedMachine,
+        port: u16,
+    ) -> Result<bool, String> {
+        let own_groups = self.groups(configuration);
+        let is_caller = |peer: &RulePeer| match peer {
+            RulePeer::Group(group) => {
+                Some(own_groups.as_ref().is_some_and(|own| own.contains(group)))
+            }
+            _ if self.keeps_source => includes_internet(peer),
+            _ if peer.name().ends_with("/32") => Some(false),
+            RulePeer::Cidr(cidr) => Some(is_internet(cidr) || may_contain_private_addresses(cidr)),
+            RulePeer::Unknown(expression) => expression.ends_with(".cidr_block").then_some(true),
+        };
+        let groups = AttachedGroups::of_machine(configuration, machine);
+        is_any_open(&groups.openings(configuration, cluster, port, is_caller))
+    }
+}
+
+/// The error says what is unknown.
+fn is_any_open(openings: &[Opening<'_>]) -> Result<bool, String> {
+    let mut answer = Ok(false);
+    for Opening { group, doubt, .. } in openings {
+        match doubt {
+            Some(doubt) => answer = Err(format!("in `{group}`, {doubt}")),
+            None => return Ok(true),
+        }
+    }
+    answer
 }
 
 /// Returns the resources `aws_lb_KIND`, which may also be written `aws_alb_KIND`.

@@ -1,10 +1,10 @@
-//! Rules of security groups, in the three forms that the provider supports.
+//! Rules of security groups, and which machines they let reach each other.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use rehearse_hcl::source::Site;
-use rehearse_hcl::value::{Value, Why};
+use rehearse_hcl::value::Why;
 use rehearse_nomad::spec::{
     HTTP_PORT, Ports, RPC_PORT, Role, SERF_PORT, Subnet, Transport, closed_line,
 };
@@ -12,7 +12,7 @@ use rehearse_terraform::resource::Resource;
 use rehearse_terraform::{TerraformConfiguration, UnevaluatedPart};
 use serde::Serialize;
 
-use crate::aws::{AwsCluster, PlannedMachine, PublicAddress, addresses, flattened, reference};
+use crate::aws::{AwsCluster, PlannedMachine, PublicAddress};
 
 /// The direction of the traffic that a security group rule allows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -33,6 +33,13 @@ pub enum RulePeer {
     /// Members of a security group, by its address in the configuration.
     Group(String),
     Unknown(String),
+}
+
+impl RulePeer {
+    pub(super) fn name(&self) -> &str {
+        let (Self::Cidr(name) | Self::Group(name) | Self::Unknown(name)) = self;
+        name
+    }
 }
 
 /// A rule of a security group.
@@ -103,9 +110,9 @@ impl SecurityGroupRule {
         }
     }
 
-    /// Returns whether the other side is the whole internet.
+    /// Returns whether the other side is certainly the internet.
     pub(crate) fn is_world(&self) -> bool {
-        matches!(&self.peer, RulePeer::Cidr(cidr) if cidr.ends_with("/0"))
+        matches!(&self.peer, RulePeer::Cidr(cidr) if is_internet(cidr))
     }
 
     /// Returns whether the other side is a network that overlaps a machine's subnets, if they are
@@ -138,20 +145,6 @@ impl AwsCluster {
             rule.direction == RuleDirection::Ingress
                 && to.groups.contains(&rule.group)
                 && rule.covers("tcp", port)
-        })
-    }
-
-    /// Returns the rules of some groups that certainly let TCP in at a port.
-    pub(crate) fn certain_rules_to(
-        &self,
-        groups: &[String],
-        port: u16,
-    ) -> impl Iterator<Item = &SecurityGroupRule> {
-        self.rules.iter().filter(move |rule| {
-            rule.direction == RuleDirection::Ingress
-                && !rule.is_unclear
-                && groups.contains(&rule.group)
-                && rule.covers("tcp", port.into())
         })
     }
 
@@ -285,6 +278,24 @@ impl AwsCluster {
     }
 }
 
+/// Returns whether a network is the internet or a part of it, such as a half, and not the network of one owner. The
+/// largest blocks that are assigned have 8 bits in IPv4, and 12 in IPv6.
+pub(super) fn is_internet(cidr: &str) -> bool {
+    let Some((address, bits)) = cidr.split_once('/') else {
+        return false;
+    };
+    match (address.parse::<IpAddr>(), bits.parse::<u8>()) {
+        (Ok(IpAddr::V4(_)), Ok(bits)) => bits < 8,
+        // Public addresses are in `2000::/3`.
+        (Ok(IpAddr::V6(address)), Ok(bits)) => match address.segments()[0] {
+            0 => bits < 3,
+            0x2000..0x4000 => bits < 12,
+            _ => false,
+        },
+        _ => false,
+    }
+}
+
 fn may_match_public_address(peer: &RulePeer, address: PublicAddress) -> bool {
     match peer {
         RulePeer::Group(_) => false,
@@ -367,116 +378,11 @@ fn may_hide_rules(part: &UnevaluatedPart) -> bool {
     several || part.cause.why == Why::RemoteModule
 }
 
-fn all_groups(configuration: &TerraformConfiguration) -> impl Iterator<Item = &Resource> {
+pub(super) fn all_groups(
+    configuration: &TerraformConfiguration,
+) -> impl Iterator<Item = &Resource> {
     let own = configuration.resources_of_type("aws_security_group");
     own.chain(configuration.resources_of_type("aws_default_security_group"))
-}
-
-/// Returns all rules of all security groups.
-pub(crate) fn rules(configuration: &TerraformConfiguration) -> Vec<SecurityGroupRule> {
-    let mut rules = Vec::new();
-    for group in all_groups(configuration) {
-        for (name, direction) in [
-            ("ingress", RuleDirection::Ingress),
-            ("egress", RuleDirection::Egress),
-        ] {
-            for (index, block) in group.list(name).iter().enumerate() {
-                if let Some(attributes) = block.attributes() {
-                    let site = group.site_of(&format!("{name}[{index}]"));
-                    add_rules(attributes, &group.address, direction, &site, &mut rules);
-                }
-            }
-        }
-    }
-    for (kind, direction) in [
-        ("aws_security_group_rule", RuleDirection::Ingress),
-        (
-            "aws_vpc_security_group_ingress_rule",
-            RuleDirection::Ingress,
-        ),
-        ("aws_vpc_security_group_egress_rule", RuleDirection::Egress),
-    ] {
-        for rule in configuration.resources_of_type(kind) {
-            let direction = match rule.field("type").and_then(Value::as_str) {
-                Some("egress") => RuleDirection::Egress,
-                _ => direction,
-            };
-            let group = reference(rule, "security_group_id").unwrap_or_default();
-            let attributes = &rule.value.attributes;
-            add_rules(attributes, &group, direction, &rule.site, &mut rules);
-        }
-    }
-    rules
-}
-
-/// Adds a rule for each other side in the attributes.
-fn add_rules(
-    attributes: &BTreeMap<String, Value>,
-    group: &str,
-    direction: RuleDirection,
-    site: &Site,
-    rules: &mut Vec<SecurityGroupRule>,
-) {
-    let port = |name: &str| attributes.get(name)?.as_number()?.as_i64();
-    let protocol = attributes
-        .get("protocol")
-        .or(attributes.get("ip_protocol"))
-        .and_then(Value::to_text);
-    let port_fields = ["from_port", "to_port", "protocol", "ip_protocol"];
-    let is_unclear = port_fields
-        .iter()
-        .any(|name| matches!(attributes.get(*name), Some(Value::Unknown(_))));
-    let mut peers = Vec::new();
-    for name in ["cidr_blocks", "ipv6_cidr_blocks", "cidr_ipv4", "cidr_ipv6"] {
-        let values = attributes.get(name).into_iter().flat_map(flattened);
-        peers.extend(values.filter_map(network));
-    }
-    for name in [
-        "security_groups",
-        "source_security_group_id",
-        "referenced_security_group_id",
-    ] {
-        peers.extend(
-            addresses(attributes.get(name))
-                .into_iter()
-                .map(RulePeer::Group),
-        );
-    }
-    if attributes.get("self").and_then(Value::as_bool) == Some(true) {
-        peers.push(RulePeer::Group(group.to_owned()));
-    }
-    for list in ["prefix_list_ids", "prefix_list_id"] {
-        peers.extend(
-            addresses(attributes.get(list))
-                .into_iter()
-                .map(RulePeer::Unknown),
-        );
-    }
-    let protocol = match protocol {
-        Some(protocol) if protocol != "all" => protocol,
-        _ => "-1".to_owned(),
-    };
-    rules.extend(peers.into_iter().map(|peer| SecurityGroupRule {
-        group: group.to_owned(),
-        direction,
-        protocol: protocol.clone(),
-        from_port: port("from_port"),
-        to_port: port("to_port"),
-        is_unclear,
-        peer,
-        site: site.clone(),
-    }));
-}
-
-fn network(value: &Value) -> Option<RulePeer> {
-    match value {
-        Value::String(cidr) => Some(RulePeer::Cidr(cidr.clone())),
-        Value::Unknown(unknown) => {
-            let text = unknown.partial.as_ref().unwrap_or(&unknown.expression);
-            Some(RulePeer::Unknown(text.clone()))
-        }
-        _ => None,
-    }
 }
 
 #[cfg(test)]
@@ -500,6 +406,23 @@ mod tests {
             merge_ranges(vec![(5, 9), (1, 4), (8, 20), (30, 30)]),
             [(1, 20), (30, 30)]
         );
+    }
+
+    #[test]
+    fn a_network_that_is_too_large_for_one_owner_is_the_internet() {
+        for cidr in [
+            "0.0.0.0/0",
+            "0.0.0.0/1",
+            "128.0.0.0/1",
+            "::/0",
+            "::/1",
+            "2000::/3",
+        ] {
+            assert!(is_internet(cidr), "{cidr}");
+        }
+        for cidr in ["10.0.0.0/8", "198.51.100.0/24", "fc00::/7", "2001:db8::/32"] {
+            assert!(!is_internet(cidr), "{cidr}");
+        }
     }
 
     #[test]

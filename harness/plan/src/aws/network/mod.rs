@@ -1,6 +1,7 @@
 //! The machines' network on AWS: their subnets, addresses and security groups, and whether agents find each other.
 
 pub(super) mod acls;
+pub(super) mod admission;
 pub(super) mod balancers;
 pub(super) mod cloud;
 pub(super) mod consul;
@@ -11,3 +12,4 @@ pub(super) mod joining;
 pub(super) mod permissions;
 mod policy;
 pub(super) mod subnets;
+pub(super) mod written_rules;

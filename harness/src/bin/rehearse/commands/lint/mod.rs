@@ -21,8 +21,9 @@ use crate::print::terminal::TerminalPrinter;
 /// Find mistakes in a Terraform configuration for AWS and in its jobs.
 ///
 /// To accept a finding, put this comment on its line or the line above: `# rehearse:ignore RULE
-/// reason`. Exit code 40 if there are errors, and 31 if a module is missing, an agent's settings
-/// were not seen, or `--validate` cannot run.
+/// reason`. Exit code 40 if there are errors. It is 31 if a module or a value that a rule needs is
+/// missing, an agent's settings were not seen, the internet may reach an API without ACLs, or
+/// `--validate` cannot run.
 #[derive(clap::Args)]
 pub struct LintArgs {
     #[command(flatten)]
@@ -71,11 +72,26 @@ impl FailOn {
         };
         if fails {
             Verdict::Failed
-        } else if finding.is_missing_module() || finding.is_unseen_agent() {
+        } else if why_inconclusive(finding).is_some() {
             Verdict::Inconclusive
         } else {
             Verdict::Passed
         }
+    }
+}
+
+/// Returns what a finding leaves open, if `lint` cannot pass with it.
+fn why_inconclusive(finding: &LintFinding) -> Option<&'static str> {
+    if finding.is_missing_module() {
+        Some("a module is not downloaded, and was not checked")
+    } else if finding.is_missing_variable() {
+        Some("a variable that a rule needs has no value")
+    } else if finding.is_unseen_agent() {
+        Some("the settings of agents were not seen, and not checked")
+    } else if finding.is_unknown_exposure() {
+        Some("Nomad's API has no ACLs, and it is not known whether the internet reaches it")
+    } else {
+        None
     }
 }
 
@@ -85,13 +101,14 @@ pub fn run(args: &LintArgs, context: &Context) -> Result<ExitCode, Failure> {
         list(context.format);
         return Ok(ExitCode::SUCCESS);
     }
-    // Missing values are allowed: only rules that depend on them are skipped.
+    // The rules that need no missing value can still find mistakes.
     let (configuration, mut cluster) = args.source.read(true)?;
     cluster
         .name_images(&pairs(&args.boot_image)?, &args.source.dir)
         .map_err(Failure::input)?;
     if args.source.dir.is_dir() {
-        report_missing(&configuration, &args.source.dir, &TerminalPrinter::DETAILED);
+        let missing = lint::missing_variables(&configuration, &cluster);
+        report_missing(&missing, &args.source.dir, &TerminalPrinter::DETAILED);
     }
     let mut findings = lint::check(&configuration, &cluster, &jobs(args)?);
     let mut of_checks = Verdict::Passed;
@@ -153,26 +170,26 @@ fn headline(verdict: Verdict, findings: &[LintFinding]) -> String {
         }
         Verdict::Failed => "the cluster is at risk, although nothing is sure to stop it or a job",
         Verdict::Passed => "found nothing that is sure to stop the cluster or a job",
-        _ if findings.iter().any(LintFinding::is_missing_module) => {
-            "a module is not downloaded, and was not checked"
-        }
-        _ if findings.iter().any(LintFinding::is_unseen_agent) => {
-            "the settings of agents were not seen, and not checked"
-        }
-        _ => "`terraform validate` did not run",
+        // A missing module may explain everything else that is unknown.
+        _ => findings
+            .iter()
+            .filter(|finding| finding.is_missing_module())
+            .chain(findings)
+            .find_map(why_inconclusive)
+            .unwrap_or("`terraform validate` did not run"),
     };
     format!("{verdict}: {meaning}")
 }
 
-/// The rules whose findings only report an unknown value.
-const UNKNOWN_VALUE: [&str; 2] = ["variable-without-value", "not-evaluated"];
+/// The rule whose findings only report an unknown value.
+const UNKNOWN_VALUE: &str = "not-evaluated";
 
 /// Prints the findings. Unknown values are only counted.
 fn show(findings: &[LintFinding]) {
     let (unknown, others): (Vec<_>, Vec<_>) = findings
         .iter()
         .cloned()
-        .partition(|finding| UNKNOWN_VALUE.contains(&finding.rule));
+        .partition(|finding| finding.rule == UNKNOWN_VALUE);
     let mut text = lint::text(&lint::folded(&others));
     match unknown.len() {
         0 => {}
