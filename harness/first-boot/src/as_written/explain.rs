@@ -69,6 +69,7 @@ impl ConfigurationBoot {
         };
         let doubt = doubt.or_else(|| self.introduction_token());
         let finding = finding.with_findings_of_lint(&self.flaws);
+        let finding = finding.with_findings_of_lint(&self.guesses_of_lint);
         let finding = finding.followed_by(format!("\n  judged by: {}", start.engine.label()));
         self.unknown_images
             .weigh(finding.excused_by(doubt))

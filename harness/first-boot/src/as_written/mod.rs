@@ -111,6 +111,8 @@ impl FinishedBoot {
 pub struct ConfigurationBoot {
     /// Parts that `lint` finds broken, and without which the machines have started their agents.
     pub(crate) flaws: Vec<RunFinding>,
+    /// The other errors of `lint` about the start, which are only shown.
+    pub(crate) guesses_of_lint: Vec<RunFinding>,
     /// What `lint` says against the start, and no boot can show.
     pub(crate) doubt_of_lint: Option<RunFinding>,
     unknown_images: UnknownImages,
@@ -186,6 +188,7 @@ impl ConfigurationBoot {
         let mut groups = aws.machines.iter().flat_map(|machine| &machine.groups);
         Ok(Self {
             flaws: Vec::new(),
+            guesses_of_lint: Vec::new(),
             doubt_of_lint: None,
             unknown_images: unknown_images.clone(),
             has_network_acls: kinds.any(|kind| kind.contains("network_acl")),

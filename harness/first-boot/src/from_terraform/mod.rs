@@ -267,6 +267,7 @@ impl<'a> ClusterDraft<'a> {
         match machines {
             Ok(mut machines) => {
                 machines.flaws.clone_from(&self.broken_parts);
+                machines.guesses_of_lint.clone_from(&self.guesses);
                 machines.doubt_of_lint.clone_from(&self.finding);
                 Ok(machines)
             }
