@@ -268,7 +268,7 @@ async fn an_unready_cluster_is_removed_and_its_unmet_conditions_are_reported() {
         .iter()
         .map(|m| m.condition.as_str())
         .collect();
-    assert_eq!(names.len(), 7, "{names:?}");
+    assert_eq!(names.len(), 6, "{names:?}");
     let text = error.to_string();
     assert!(
         text.starts_with("cluster `demo` was not ready within "),

@@ -103,10 +103,8 @@ fn unset_variables(body: &Body, given: &Values) -> Vec<(String, VariableType)> {
 fn names_in(block: &JobFileBlock) -> String {
     let mut names = block.labels.concat();
     for (name, value) in block.attribute_values() {
-        if let Some(value) = value
-            && !FOR_PROGRAMS.contains(&name)
-        {
-            names += &value.to_string();
+        if !FOR_PROGRAMS.contains(&name) {
+            names.extend(value.map(ToString::to_string));
         }
     }
     for inner in block.blocks_by_type().flatten() {

@@ -108,11 +108,8 @@ fn machine(
 ) -> PlannedMachine {
     let grouped = resource.id.kind == "aws_autoscaling_group";
     let definition = MachineDefinition::of(resource, grouped, configuration);
-    let user_data = user_data(
-        &definition,
-        &resource.site,
-        &configuration.provenance().written,
-    );
+    let forms = &configuration.provenance().written;
+    let user_data = user_data(&definition, &resource.site, forms);
     let agent = user_data
         .text
         .as_deref()
