@@ -322,6 +322,16 @@ impl Value {
         }
     }
 
+    /// Returns all strings in it, in their order.
+    pub fn strings(&self) -> Vec<&str> {
+        if let Self::String(text) = self {
+            return vec![text];
+        }
+        let elements = self.elements().into_iter().flatten();
+        let members = self.attributes().into_iter().flat_map(BTreeMap::values);
+        elements.chain(members).flat_map(Self::strings).collect()
+    }
+
     /// Returns an attribute of an object, map or resource.
     pub fn attribute(&self, name: &str) -> Option<&Value> {
         self.attributes()?.get(name)

@@ -29,7 +29,7 @@ pub(super) fn of(configuration: &TerraformConfiguration) -> RunSecrets {
     let mut secrets = RunSecrets::default();
     let variables = configuration.variables.values();
     for variable in variables.filter(|variable| variable.sensitive) {
-        for text in texts_in(&variable.value) {
+        for text in variable.value.strings() {
             secrets.add_sensitive(text);
         }
     }
@@ -47,7 +47,11 @@ pub(super) fn of(configuration: &TerraformConfiguration) -> RunSecrets {
 /// Returns the values of the variables, each to be shown as `${var.NAME}`, and those that Terraform hides.
 pub fn secrets_of_variables(configuration: &TerraformConfiguration) -> RunSecrets {
     let mut secrets = of(configuration);
-    for text in configuration.sensitive_values.iter().flat_map(texts_in) {
+    for text in configuration
+        .sensitive_values
+        .iter()
+        .flat_map(Value::strings)
+    {
         secrets.add(text);
     }
     for (value, form) in configuration.provenance().written.opaque() {
@@ -85,7 +89,7 @@ impl AwsCluster {
         let mut secrets = secrets_of_variables(configuration);
         for machine in &self.machines {
             for setting in machine.agent.settings() {
-                for text in texts_in(&setting.value) {
+                for text in setting.value.strings() {
                     secrets.add_setting(&setting.key, text);
                 }
             }
@@ -137,16 +141,6 @@ pub(super) fn shown_tags(
         (secrets.hidden(key), value.to_owned())
     });
     shown.collect()
-}
-
-/// Returns all texts in a value.
-fn texts_in(value: &Value) -> Vec<&str> {
-    if let Value::String(text) = value {
-        return vec![text];
-    }
-    let elements = value.elements().into_iter().flatten();
-    let members = value.attributes().into_iter().flat_map(BTreeMap::values);
-    elements.chain(members).flat_map(texts_in).collect()
 }
 
 #[cfg(test)]

@@ -335,7 +335,7 @@ fn pass_on_places(args: &Args<'_>, result: &Value) {
             [Value::String(before), ..],
         ) => provenance.add_edited(text, before),
         ("join", [_, values @ ..]) | ("yamlencode", values) => {
-            let parts: Vec<&str> = values.iter().flat_map(texts_in).collect();
+            let parts: Vec<&str> = values.iter().flat_map(Value::strings).collect();
             provenance.add_combined(text, &parts);
         }
         _ => {}
@@ -356,20 +356,6 @@ fn pass_on_written_forms(
         known
             .written
             .add_result(args.name, &args.values, result, call);
-    }
-}
-
-/// Returns all texts in a value, in their order.
-fn texts_in(value: &Value) -> Vec<&str> {
-    match value {
-        Value::String(text) => vec![text],
-        Value::Object(members) | Value::Map(members) => {
-            members.values().flat_map(texts_in).collect()
-        }
-        value => {
-            let elements = value.elements().unwrap_or_default();
-            elements.iter().flat_map(texts_in).collect()
-        }
     }
 }
 
