@@ -94,7 +94,7 @@ async fn run(
     let outcome = tokio::select! {
         outcome = Box::pin(jobs.run_file(&site, file, Ok(adapted.clone()))) => outcome,
         why = first_failure(&servers, &name.id, &earlier), if !file.programs.is_empty() => {
-            let explained = adapted.explain(&site, &jobs.files.given, start.elapsed()).await;
+            let explained = adapted.explain(&site, &secrets, start.elapsed()).await;
             let mut text = failure_text(&id, why, explained);
             cluster.changes().secrets.hide(&mut text);
             return Err(failed(text));

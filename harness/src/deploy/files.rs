@@ -32,7 +32,7 @@ pub struct UserJobFiles {
 
 impl UserJobFiles {
     /// Returns the values that the jobs get.
-    pub(crate) fn secrets(&self) -> RunSecrets {
+    pub fn secrets(&self) -> RunSecrets {
         let mut secrets = self.given.secrets();
         for job in &self.jobs {
             secrets.add_all(&job.secrets());

@@ -5,6 +5,7 @@ use std::time::Duration;
 use rehearse_nomad::companion::Product;
 use rehearse_nomad::escape;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
+use rehearse_nomad::secrets::RunSecrets;
 use rehearse_scenario::job::adapt::{
     self, Assumption, ChangeKind, ClusterFeatures, FittedJob, JobChange,
 };
@@ -224,7 +225,7 @@ impl FittedUserJob {
     pub async fn explain(
         &self,
         site: &JobCluster<'_>,
-        given: &JobInputs,
+        secrets: &RunSecrets,
         since: Duration,
     ) -> Option<(String, Vec<String>)> {
         let job = ScenarioJob::new(self.fitted.job.clone(), None, &[], 1)
@@ -234,7 +235,7 @@ impl FittedUserJob {
             mistakes: self.mistakes(),
             ..ScenarioJobs::default()
         };
-        let mut secrets = given.secrets();
+        let mut secrets = secrets.clone();
         crate::secrets::add_names(&mut secrets, &self.fitted.job);
         let request = RunRequest {
             scenario_jobs: Some(scenario_jobs),

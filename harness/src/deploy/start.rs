@@ -59,9 +59,9 @@ impl JobsToStart {
     }
 
     async fn run_job(&self, site: &JobCluster<'_>, file: &UserJob, job: &FittedUserJob) -> Ending {
-        let given = &self.files.given;
+        let secrets = self.files.secrets().with_tokens_of(site.target);
         if !job.mistakes().is_empty() {
-            let diagnosis = job.explain(site, given, Duration::ZERO).await;
+            let diagnosis = job.explain(site, &secrets, Duration::ZERO).await;
             return Ending::at_once(State::Failed).explained_by(diagnosis);
         }
 
@@ -75,21 +75,21 @@ impl JobsToStart {
         }
 
         let id = launched.name.label();
-        let print = |line: &str| (site.progress)(&escape::line(&format!("job `{id}`: {line}")));
+        // These lines and the reason may quote a task's output.
+        let print = |line: &str| {
+            let line = secrets.hidden(line);
+            (site.progress)(&escape::line(&format!("job `{id}`: {line}")));
+        };
         let within = self.within + healthy_time(&job.fitted.job);
         let result = follow(&site.servers, &launched, within, &print).await;
         let mut ending = ending_of(result, start.elapsed());
         if ending.state == State::Up {
             return ending;
         }
-        // The reason may quote a task's last line.
         if let Some(reason) = &mut ending.reason {
-            self.files
-                .secrets()
-                .with_tokens_of(site.target)
-                .hide(reason);
+            secrets.hide(reason);
         }
-        ending.explained_by(job.explain(site, given, start.elapsed()).await)
+        ending.explained_by(job.explain(site, &secrets, start.elapsed()).await)
     }
 }
 

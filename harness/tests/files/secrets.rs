@@ -10,6 +10,7 @@ use super::job_sources::shell;
 crate::tests! {
     config_show_prints_no_secret: [],
     a_mistake_in_the_settings_shows_no_value: [],
+    a_mistake_in_an_option_does_not_repeat_its_value: [],
     a_rendered_job_is_quoted_as_its_file_has_it: [],
     a_job_of_terraform_is_quoted_as_its_file_has_it: [],
     no_form_of_plan_prints_a_secret: [],
@@ -74,6 +75,29 @@ fn a_mistake_in_the_settings_shows_no_value() {
         let text = without_secrets(&[("rehearse.hcl", settings), ("a.nomad", JOB)], line);
         assert!(text.contains(cause), "{settings}: {text}");
     }
+}
+
+fn a_mistake_in_an_option_does_not_repeat_its_value() {
+    let files = [
+        ("main.tf", "variable \"key\" {}\n"),
+        ("a.tfvars", "key = MadeUp1\n"),
+        ("a.nomad", JOB),
+    ];
+    for (command, cause) in [
+        ("plan --var MadeUp1", "`NAME=VALUE`"),
+        (
+            "plan --var-file a.tfvars",
+            "a.tfvars:1:7: the value of `key`",
+        ),
+        ("up --set consul.token:MadeUp1", "`KEY=VALUE`"),
+        ("job test a.nomad --nomad-var MadeUp1", "`PATH:KEY=VALUE`"),
+    ] {
+        let line = format!("rehearse {command} 2>&1; test $? = 2");
+        let text = without_secrets(&files, &line);
+        assert!(text.contains(cause), "{command}: {text}");
+    }
+    let line = "REHEARSE_RELEASES=ci:MadeUp1@mirror.test rehearse config show";
+    assert!(without_secrets(&[], line).contains("@mirror.test"));
 }
 
 /// There is no variable `port`.

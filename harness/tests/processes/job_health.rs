@@ -13,6 +13,7 @@ use super::{SOON, Sandbox, TICK};
 crate::tests! {
     a_job_without_a_deployment_must_pass_its_checks: [Agents],
     a_job_without_a_deployment_must_pass_its_checks_on_nomad_itself: [Agents, Namespaces, Nomad, Nightly],
+    job_run_prints_no_value_of_a_variable: [Agents],
     a_task_that_nomad_has_killed_is_no_success: [Agents],
     a_task_that_nomad_has_killed_is_no_success_on_nomad_itself: [Agents, Namespaces, Nomad, Nightly],
 }
@@ -66,10 +67,48 @@ job "NAME" {
   }
 }"#;
 
+const TALKATIVE: &str = r#"
+variable "word" {}
+job "NAME" {
+  datacenters = ["dc1"]
+  type        = "batch"
+  group "g" {
+    restart { attempts = 0 }
+    reschedule { attempts = 0 }
+    task "t" {
+      driver = "raw_exec"
+      config {
+        command = "/bin/sh"
+        args    = ["-c", "echo login refused: ${var.word} >&2; exit 1"]
+      }
+    }
+  }
+}"#;
+
 fn write(sandbox: &Sandbox, name: &str, text: &str) -> PathBuf {
     let path = sandbox.folder.path().join(name);
     std::fs::write(&path, text).unwrap();
     path
+}
+
+async fn job_run_prints_no_value_of_a_variable() {
+    let sandbox = Sandbox::new();
+    sandbox.run_ok(&["up", "--servers=1", "--clients=1"]).await;
+    std::fs::create_dir(sandbox.folder.path().join("jobs")).unwrap();
+    for name in ["alone", "jobs/one", "jobs/two"] {
+        let job = TALKATIVE.replace("NAME", &name.replace('/', "-"));
+        write(&sandbox, &format!("{name}.nomad.hcl"), &job);
+    }
+
+    // Messages cut a line of this length.
+    let word = format!("--var=word={}", "MadeUp42".repeat(40));
+    for path in ["alone.nomad.hcl", "jobs"] {
+        let (code, out, err) = sandbox.run(&["job", "run", path, &word]).await;
+        let printed = out + &err;
+        assert_eq!(code, 30, "{printed}");
+        assert!(printed.contains("login refused: (secret)"), "{printed}");
+        assert!(!printed.contains("MadeUp"), "{printed}");
+    }
 }
 
 async fn a_job_without_a_deployment_must_pass_its_checks() {

@@ -20,6 +20,8 @@ use crate::target::Target;
 const LENGTH_MIN: usize = 6;
 /// The same for values that are certainly secrets.
 const SENSITIVE_LENGTH_MIN: usize = 4;
+/// Messages cut long lines. From this length on, the beginning of a value is hidden, too.
+const BEGINNING_MIN: usize = 20;
 /// Usual values, which reports need and anybody could guess.
 const ORDINARY: &str =
     "default enabled disabled warning production staging development localhost 127.0.0.1 0.0.0.0";
@@ -70,8 +72,7 @@ impl RunSecrets {
     /// is only found as a whole text.
     pub fn add_sensitive(&mut self, value: &str) {
         for line in value.lines().map(str::trim) {
-            // Certificates have the same first and last lines as keys.
-            if line.is_empty() || line.starts_with("-----") {
+            if line.is_empty() || is_pem_boundary(line) {
                 continue;
             }
             self.sensitive.insert(line.to_owned());
@@ -185,9 +186,21 @@ impl RunSecrets {
     fn plain_places_in(&self, text: &str) -> Vec<(Range<usize>, &str)> {
         let mut places = Vec::new();
         for (_, secret) in &self.values {
-            if text.contains(secret) && !self.is_public(secret) {
-                let shown = self.labels.get(secret).map_or(MASK, String::as_str);
-                places.extend(occurrences(text, secret).map(|place| (place, shown)));
+            let label = self.labels.get(secret);
+            // A label stands for the whole value.
+            let needed = match label {
+                Some(_) => secret,
+                None => &secret[..secret.ceil_char_boundary(BEGINNING_MIN)],
+            };
+            if !text.contains(needed) {
+                continue;
+            }
+            for (start, _) in text.match_indices(needed) {
+                let found = common_beginning(&text[start..], secret);
+                if !self.is_public(found) {
+                    let shown = label.map_or(MASK, String::as_str);
+                    places.push((start..start + found.len(), shown));
+                }
             }
         }
         if places.is_empty() {
@@ -250,21 +263,36 @@ impl RunSecrets {
 fn forms_of(value: &str) -> impl Iterator<Item = String> {
     let quoted = value.split('"').skip(1).step_by(2);
     let parts = value.lines().chain(quoted).chain(url::secret_parts(value));
-    let parts = parts.map(str::trim).filter(|part| part.len() >= LENGTH_MIN);
-    parts.flat_map(spellings)
+    parts
+        .map(str::trim)
+        .filter(|part| part.len() >= LENGTH_MIN && !is_pem_boundary(part))
+        .flat_map(spellings)
 }
 
-/// Returns a line as it is, and with the escapes of a quoted text, of Go's JSON, of a shell and of a URL.
+/// All keys and certificates of one kind have the same first and last lines.
+fn is_pem_boundary(line: &str) -> bool {
+    regex::regex!("^-----[A-Z0-9 ]+-----$").is_match(line)
+}
+
+/// Returns a line as it is, and with the escapes of a quoted text, of Go's JSON, of Python, of a shell and of a URL.
 fn spellings(line: &str) -> impl Iterator<Item = String> + use<> {
     let quoted = line.replace('\\', "\\\\").replace('"', "\\\"");
     let json = quoted
         .replace('<', "\\u003c")
         .replace('>', "\\u003e")
         .replace('&', "\\u0026");
+    let python = line.replace('\\', "\\\\").replace('\'', r"\'");
     let in_shell = line.replace('\'', r"'\''");
     let in_path = rehearse_hcl::percent_encode(line, b"");
     let in_query = in_path.replace("%20", "+");
-    [line.to_owned(), quoted, json, in_shell, in_path, in_query].into_iter()
+    let escaped = [quoted, json, python, in_shell, in_path, in_query];
+    escaped.into_iter().chain([line.to_owned()])
+}
+
+fn common_beginning<'t>(text: &'t str, other: &str) -> &'t str {
+    let pairs = text.bytes().zip(other.bytes());
+    let length = pairs.take_while(|(one, other)| one == other).count();
+    &text[..text.floor_char_boundary(length)]
 }
 
 fn occurrences(text: &str, part: &str) -> impl Iterator<Item = Range<usize>> {
@@ -303,6 +331,30 @@ mod tests {
             secrets.hidden(&text),
             format!("(secret) (secret) (secret) {harmless}")
         );
+    }
+
+    #[test]
+    fn a_secret_is_hidden_if_a_message_cuts_it_or_python_quotes_it() {
+        let mut secrets = RunSecrets::default();
+        let long = "OpenSesameÄ".repeat(30);
+        secrets.add(&long);
+        secrets.add(r#"it's "a\b""#);
+        let text = format!(r#"key={}... 'it\'s "a\\b"' OpenSesame"#, &long[..120]);
+        assert_eq!(
+            secrets.hidden(&text),
+            "key=(secret)... '(secret)' OpenSesame"
+        );
+    }
+
+    #[test]
+    fn a_key_is_hidden_also_if_it_is_written_in_one_line() {
+        let key = "-----BEGIN KEY-----\nOpenSesame42\n-----END KEY-----";
+        let in_one_line = key.replace('\n', " ").replace("42", "43");
+        let mut secrets = RunSecrets::default();
+        secrets.add(key);
+        secrets.add_sensitive(&in_one_line);
+        assert_eq!(secrets.hidden(key), key.replace("OpenSesame42", MASK));
+        assert_eq!(secrets.hidden(&format!("{in_one_line}!")), "(secret)!");
     }
 
     #[test]

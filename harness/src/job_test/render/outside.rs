@@ -20,10 +20,20 @@ impl RenderedJob<'_> {
     /// the end are only known up to a word.
     pub(super) fn values_from_outside(&self, environment: &[String]) -> RunSecrets {
         let mut secrets = RunSecrets::default();
+        let escaped = escaped_strings(self.rendered);
         for value in environment {
-            let mut lines = value.lines().map(str::trim);
-            if lines.any(|line| self.rendered.contains(line) && !self.written.contains(line)) {
+            let is_put_into = |text: &str| {
+                let mut lines = value.lines().map(str::trim);
+                lines.any(|line| text.contains(line) && !self.written.contains(line))
+            };
+            if is_put_into(self.rendered) {
                 secrets.add(value);
+            }
+            for (spelling, text) in &escaped {
+                if text == value && is_put_into(text) {
+                    secrets.add(value);
+                    secrets.add(spelling);
+                }
             }
         }
 
@@ -61,6 +71,17 @@ fn add_new_parts(secrets: &mut RunSecrets, line: &str, new: &HashSet<&str>, is_r
             }
         }
     }
+}
+
+/// Returns the JSON strings with escapes in a text, as they are written and as they are read. Each template engine has
+/// its own choice of escapes.
+fn escaped_strings(text: &str) -> Vec<(&str, String)> {
+    let strings = regex::regex!(r#""((?:[^"\\\n]|\\.)*)""#).captures_iter(text);
+    strings
+        .map(|found| found.extract())
+        .filter(|(_, [inside])| inside.contains('\\'))
+        .filter_map(|(whole, [inside])| Some((inside, serde_json::from_str(whole).ok()?)))
+        .collect()
 }
 
 fn words(text: &str) -> impl Iterator<Item = (&str, Range<usize>)> {
@@ -108,5 +129,19 @@ mod tests {
         ] {
             assert_eq!(secrets.hidden(text), shown);
         }
+    }
+
+    #[test]
+    fn a_value_that_the_template_has_escaped_is_hidden_with_and_without_its_escapes() {
+        let value = "it's <pass> & wörd";
+        let spelling = r"it\u0027s \u003cpass\u003e \u0026 w\u00f6rd";
+        let job = RenderedJob {
+            written: "pass = {{ word | tojson }}",
+            rendered: &format!(r#"pass = "{spelling}""#),
+            parsed: Some(json!([value])),
+        };
+        let secrets = job.values_from_outside(&[value.to_owned()]);
+        let text = format!("{value}, {spelling}");
+        assert_eq!(secrets.hidden(&text), "(secret), (secret)");
     }
 }

@@ -58,8 +58,15 @@ pub(super) fn read_file(
     body.into_attributes()
         .map(|attribute| {
             let site = origin.site(attribute.key.span());
-            let value = eval(&attribute.value, &origin, &scope)?;
-            Ok((attribute.key.value().to_string(), RawValue { value, site }))
+            let name = attribute.key.value().to_string();
+            // A value without quotes is taken for a name, which the error would repeat.
+            let value = eval(&attribute.value, &origin, &scope).map_err(|error| EvalError {
+                message: format!(
+                    "the value of `{name}` must be a constant, with strings in quotes"
+                ),
+                ..error
+            })?;
+            Ok((name, RawValue { value, site }))
         })
         .collect()
 }

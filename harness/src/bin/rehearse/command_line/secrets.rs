@@ -4,6 +4,7 @@ use nomad_harness::runs::ScenarioSelection;
 use nomad_harness::secrets::{add_header, is_public_header};
 use rehearse_nomad::secrets::{MASK, RunSecrets, with_hosts_only};
 use rehearse_nomad::setting::SettingPath;
+use serde_json::Value;
 
 use super::effect::{CommandInvocation, is_in};
 use super::repeat::changed_options;
@@ -48,6 +49,9 @@ fn add_option(secrets: &mut RunSecrets, option: &str, text: &str) {
         }
         "request-header" => add_header(secrets, text),
         "set" => secrets.add_setting(name, value),
+        "releases" | "program" if !text.contains("://") => {
+            secrets.add_urls_in(&format!("https://{text}"));
+        }
         "releases" | "program" => secrets.add_whole_urls_in(text),
         _ => secrets.add_urls_in(text),
     }
@@ -87,6 +91,7 @@ pub fn text_before_secret<'t>(
     let option = match meaning(option, text, invocation) {
         // Terraform's values are treated like those of jobs.
         "var" if invocation.chosen_configuration().is_some() => "job-var",
+        "var" if sets_secret_of_scenario(text, invocation) => "job-var",
         option => option,
     };
     let start = start_before_secret(option, text).filter(|start| {
@@ -100,6 +105,16 @@ pub fn text_before_secret<'t>(
             .filter(|_| is_in("var set", option));
         let name = name.filter(|name| !known.are_in(name));
         known.are_in(text).then(|| name.unwrap_or_default())
+    })
+}
+
+fn sets_secret_of_scenario(text: &str, invocation: &CommandInvocation) -> bool {
+    let (name, _) = text.split_once('=').unwrap_or_default();
+    let mut variables = invocation.scenarios.iter().flat_map(|it| &it.variables);
+    variables.any(|variable| {
+        variable.name == name
+            && variable.is_secret
+            && matches!(variable.value, Some(Value::String(_)))
     })
 }
 

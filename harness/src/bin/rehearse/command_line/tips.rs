@@ -6,6 +6,7 @@ use std::ffi::OsString;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, Command};
 use rehearse_nomad::escape;
+use rehearse_nomad::secrets::MASK;
 use rehearse_scenario::fault::Fault;
 
 use super::effect::name_of;
@@ -55,6 +56,14 @@ pub fn with_tips(mut error: clap::Error, top: &Command, words: &[OsString]) -> c
     error.remove(ContextKind::SuggestedValue);
     tips.extend(for_value(&error));
     tips.extend(for_variable(&error, command));
+    // A text that is no pair may be the secret alone.
+    let option = error.get(ContextKind::InvalidArg).map(ToString::to_string);
+    if kind == ErrorKind::ValueValidation && option.is_some_and(|it| it.ends_with("=VALUE>")) {
+        error.insert(
+            ContextKind::InvalidValue,
+            ContextValue::String(MASK.to_owned()),
+        );
+    }
     if !tips.is_empty() {
         let tips = tips.into_iter().map(Into::into).collect();
         error.insert(ContextKind::Suggested, ContextValue::StyledStrs(tips));

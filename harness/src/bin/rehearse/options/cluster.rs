@@ -163,9 +163,7 @@ impl ClusterArgs {
             let (key, value) = text
                 .split_once('=')
                 .filter(|(key, _)| !key.is_empty())
-                .ok_or_else(|| {
-                    Failure::input(format!("invalid `--set {text}`: expected KEY=VALUE"))
-                })?;
+                .ok_or_else(|| Failure::input("invalid `--set`: expected `KEY=VALUE`"))?;
             spec.set.insert(key.to_owned(), value.to_owned());
         }
         let engine = EngineRequest {

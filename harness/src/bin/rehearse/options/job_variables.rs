@@ -51,7 +51,7 @@ pub fn values_by_path(option: &str, texts: &[String]) -> Result<NomadVariables, 
         });
         // Do not print the text: it may contain a secret.
         let (path, key, value) = parts.ok_or_else(|| {
-            let path = text.split([':', '=']).next().unwrap_or_default();
+            let path = text.split_once([':', '=']).map_or("", |(path, _)| path);
             Failure::input(format!(
                 "invalid `{option} {path}...`: expected `PATH:KEY=VALUE`"
             ))

@@ -14,6 +14,7 @@ use rehearse_cluster::engine::EngineRequest;
 use rehearse_hcl::duration;
 use rehearse_nomad::client::DEFAULT_NAMESPACE;
 use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::secrets::RunSecrets;
 use rehearse_scenario::job::JobName;
 use rehearse_scenario::report::Verdict;
 
@@ -89,6 +90,7 @@ pub async fn run(args: JobRunArgs, context: &Context) -> Result<ExitCode, Failur
     let cluster = context.open(&name).await?;
     let engine = EngineRequest::default();
     deploy::read_for_cluster(&files.all(), &cluster, &engine, &context.environment).await?;
+    let secrets = files.secrets().with_tokens_of(&cluster);
     if files.jobs.len() > 1 {
         let outcomes = JobsToStart {
             files,
@@ -97,7 +99,7 @@ pub async fn run(args: JobRunArgs, context: &Context) -> Result<ExitCode, Failur
         .start(&cluster, &output::progress)
         .await?;
         for outcome in &outcomes {
-            output::text(&outcome.text(true));
+            output::text(&secrets.hidden(&outcome.text(true)));
         }
         let findings = outcomes.iter().flat_map(|job| &job.findings);
         output::each_message(note_on_unused(&context.criteria(), findings).as_slice());
@@ -106,22 +108,23 @@ pub async fn run(args: JobRunArgs, context: &Context) -> Result<ExitCode, Failur
     }
     let site = JobCluster::look(&cluster, args.timeout, &output::progress).await?;
     let candidate = files.fitted(&site, &[]).await?.remove(0)?;
+    let print = |line: &str| output::line(&secrets.hidden(line));
     for difference in candidate.fitted.changes.differences() {
-        output::line(&format!("changed here: {difference}"));
+        print(&format!("changed here: {difference}"));
     }
     for warning in candidate.warnings() {
-        output::line(&warning.to_string());
+        print(&warning.to_string());
     }
     let began = Instant::now();
     let verdict = if candidate.mistakes().is_empty() {
-        follow(&site, files.jobs[0].name(), &candidate, args.timeout).await?
+        let file = files.jobs[0].name();
+        let followed = follow(&site, file, &candidate, args.timeout, &secrets).await;
+        followed.map_err(|failure| failure.hiding(&secrets))?
     } else {
         Verdict::Failed
     };
     if verdict != Verdict::Passed
-        && let Some((cause, details)) = candidate
-            .explain(&site, &files.given, began.elapsed())
-            .await
+        && let Some((cause, details)) = candidate.explain(&site, &secrets, began.elapsed()).await
     {
         output::line(&cause);
         for line in details {
@@ -131,7 +134,7 @@ pub async fn run(args: JobRunArgs, context: &Context) -> Result<ExitCode, Failur
 
     let doubts = candidate.judged_doubts(&files.given);
     for finding in &doubts {
-        output::line(&finding.to_string());
+        print(&finding.to_string());
     }
     output::each_message(note_on_unused(&files.given.criteria, &doubts).as_slice());
     Ok(verdict_with(verdict, &doubts).exit_code().into())
@@ -143,20 +146,22 @@ async fn follow(
     file: &str,
     candidate: &FittedUserJob,
     timeout: Duration,
+    secrets: &RunSecrets,
 ) -> Result<Verdict, Failure> {
+    let print = |line: &str| output::line(&secrets.hidden(line));
     let launched = launch::register(site, file, candidate).await?;
     let id = launched.name.label();
     let version = launched.job.version;
     output::line(&format!("job `{id}`: version {version}"));
     let warnings = launch::warnings(&launched.reply);
     if !warnings.is_empty() {
-        output::text(&format!("warning: {}", warnings.join("\n  ")));
+        output::text(&secrets.hidden(&format!("warning: {}", warnings.join("\n  "))));
     }
     if launched.reply.eval_id.is_empty() {
         output::text("registered: it runs on its schedule, or when it is dispatched");
         return Ok(Verdict::Passed);
     }
-    let ending = deploy::follow(&site.servers, &launched, timeout, &output::line).await;
+    let ending = deploy::follow(&site.servers, &launched, timeout, &print).await;
     Ok(match ending {
         FollowedJobResult::Succeeded => Verdict::Passed,
         FollowedJobResult::WaitsForPromotion => {
@@ -166,11 +171,11 @@ async fn follow(
             Verdict::Passed
         }
         FollowedJobResult::Failed { reason, .. } => {
-            output::line(&format!("job `{id}`: failed: {reason}"));
+            print(&format!("job `{id}`: failed: {reason}"));
             Verdict::Failed
         }
         FollowedJobResult::Unknown(why) => {
-            output::line(&why);
+            print(&why);
             Verdict::Inconclusive
         }
     })
