@@ -17,6 +17,7 @@ mod user_data;
 use std::collections::{BTreeMap, HashSet};
 use std::io::Read as _;
 use std::path::Path;
+use std::sync::OnceLock;
 
 use rehearse_hcl::encoding::TEXT_BYTES_MAX;
 use rehearse_hcl::source::Site;
@@ -94,6 +95,8 @@ pub struct AwsCluster {
     pub machines: Vec<PlannedMachine>,
     /// Rules of security groups.
     pub rules: Vec<SecurityGroupRule>,
+    #[serde(skip)]
+    rule_index: OnceLock<network::admission::RuleIndex>,
     /// Whether all rules are known: the number of each kind of group is known, and all modules were read.
     pub rules_are_whole: bool,
     /// Security groups: address → place.
@@ -160,6 +163,7 @@ impl AwsCluster {
             workspace: configuration.workspace.clone(),
             machines,
             rules: network::written_rules::rules(configuration),
+            rule_index: OnceLock::new(),
             rules_are_whole: network::firewall::are_all_rules_known(configuration),
             groups: network::firewall::groups(configuration),
             outputs: configuration.outputs.keys().cloned().collect(),

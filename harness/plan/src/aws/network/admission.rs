@@ -1,11 +1,15 @@
 //! Whether security groups let somebody in at a port: yes, no, or unknown. The answer is "no" only if each group, rule
 //! and peer was read.
 
+use std::collections::{BTreeSet, HashMap};
+
 use rehearse_hcl::source::Site;
 use rehearse_terraform::{Resource, TerraformConfiguration};
 
-use super::firewall::{all_groups, is_internet};
-use crate::aws::{AwsCluster, PlannedMachine, RuleDirection, RulePeer, addresses, reference};
+use super::firewall::{GROUP_TYPES, all_groups, is_internet};
+use crate::aws::{
+    AwsCluster, PlannedMachine, RuleDirection, RulePeer, SecurityGroupRule, addresses, reference,
+};
 
 /// The attribute of a VPC with the group that AWS creates for it. At first, that lets in only its own members.
 const DEFAULT_GROUP: &str = ".default_security_group_id";
@@ -17,6 +21,27 @@ pub(crate) struct Opening<'a> {
     pub rule: Option<(&'a Site, &'a RulePeer)>,
     /// What is unknown, unless the way is certainly open.
     pub doubt: Option<String>,
+}
+
+/// The positions of a cluster's rules, so that no machine has to go through those of all others.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct RuleIndex {
+    of_group: HashMap<String, Vec<usize>>,
+    of_any_group: Vec<usize>,
+}
+
+impl RuleIndex {
+    fn of(cluster: &AwsCluster) -> Self {
+        let mut index = Self::default();
+        for (at, rule) in cluster.rules.iter().enumerate() {
+            let of_group = index.of_group.entry(rule.group.clone());
+            of_group.or_default().push(at);
+            if may_be_any_group(cluster, &rule.group) {
+                index.of_any_group.push(at);
+            }
+        }
+        index
+    }
 }
 
 /// The security groups of a machine or a load balancer, by their addresses. One that is not in the configuration has its
@@ -63,7 +88,10 @@ impl AttachedGroups {
         }
         let mut groups = Vec::new();
         for name in named {
-            let block = all_groups(configuration).find(|group| is_called(group, &name));
+            let block = configuration
+                .resource(&name)
+                .filter(|block| !block.id.data && GROUP_TYPES.contains(&block.id.kind.as_str()))
+                .or_else(|| all_groups(configuration).find(|group| is_called(group, &name)));
             // Rules of their own may refer to a default group in either way.
             if block.is_none() || is_default_of_new_vpc(configuration, &name) {
                 groups.push(name);
@@ -77,6 +105,14 @@ impl AttachedGroups {
         self.0.iter().any(|own| own == group)
     }
 
+    /// Returns the rules that belong or may belong to these groups, in their order.
+    fn possible_rules<'a>(&self, cluster: &'a AwsCluster) -> Vec<&'a SecurityGroupRule> {
+        let index = cluster.rule_index.get_or_init(|| RuleIndex::of(cluster));
+        let own = self.0.iter().filter_map(|group| index.of_group.get(group));
+        let places = BTreeSet::from_iter(own.flatten().chain(&index.of_any_group));
+        places.into_iter().map(|at| &cluster.rules[*at]).collect()
+    }
+
     /// Returns the ways that are or may be open for TCP to a port. `is_caller` returns whether the other side of a rule
     /// includes the caller, or `None` if that is unknown.
     pub(crate) fn openings<'a>(
@@ -87,14 +123,11 @@ impl AttachedGroups {
         is_caller: impl Fn(&RulePeer) -> Option<bool>,
     ) -> Vec<Opening<'a>> {
         let mut openings = Vec::new();
-        for rule in &cluster.rules {
-            let is_own = self.contains(&rule.group);
-            if rule.direction != RuleDirection::Ingress
-                || !rule.covers("tcp", port.into())
-                || !is_own && !may_be_any_group(cluster, &rule.group)
-            {
+        for rule in self.possible_rules(cluster) {
+            if rule.direction != RuleDirection::Ingress || !rule.covers("tcp", port.into()) {
                 continue;
             }
+            let is_own = self.contains(&rule.group);
             let doubt = match is_caller(&rule.peer) {
                 Some(false) => continue,
                 None => Some(format!(
@@ -171,7 +204,7 @@ fn is_called(group: &Resource, name: &str) -> bool {
             group.id.kind == "aws_default_security_group"
                 && reference(group, "vpc_id").is_some_and(|own| own == vpc)
         }
-        None => group.address == name || group.text("name").is_some_and(|own| own == name),
+        None => group.text("name").is_some_and(|own| own == name),
     }
 }
 

@@ -378,11 +378,13 @@ fn may_hide_rules(part: &UnevaluatedPart) -> bool {
     several || part.cause.why == Why::RemoteModule
 }
 
+pub(super) const GROUP_TYPES: [&str; 2] = ["aws_security_group", "aws_default_security_group"];
+
 pub(super) fn all_groups(
     configuration: &TerraformConfiguration,
 ) -> impl Iterator<Item = &Resource> {
-    let own = configuration.resources_of_type("aws_security_group");
-    own.chain(configuration.resources_of_type("aws_default_security_group"))
+    let types = GROUP_TYPES.into_iter();
+    types.flat_map(|kind| configuration.resources_of_type(kind))
 }
 
 #[cfg(test)]
