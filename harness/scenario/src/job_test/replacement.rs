@@ -45,6 +45,9 @@ pub(super) fn first_step_for_sample_job(steps: &[Step]) -> Option<Step> {
 pub(super) fn first_step_unfit_for(steps: &[Step], mut job: ScenarioJob) -> Option<Step> {
     // The user's job may have the name of the sample job.
     "unrelated".clone_into(&mut job.id);
+    for endpoint in &mut job.endpoints {
+        endpoint.service.job.clone_from(&job.id);
+    }
     let unrelated = ScenarioJobs {
         jobs: vec![job],
         ..ScenarioJobs::default()

@@ -407,6 +407,21 @@ fn a_fault_is_aimed_and_healed_whatever_the_scenario_is_called() {
     }
 }
 
+#[test]
+fn a_job_with_the_name_of_the_sample_job_fits_the_same_scenarios_as_any_other() {
+    let mut same_name = shop().first.job;
+    same_name["ID"] = json!(SAMPLE_JOB);
+    let same_name = [ScenarioJob::new(same_name, None, &[], 3)];
+    let mut fitting = 0;
+    for scenario in crate::scenario::built_in() {
+        let fits = replace_sample_service(&scenario, &[shop()]).is_ok();
+        let result = replace_sample_service(&scenario, &same_name).map(drop);
+        assert_eq!(result.is_ok(), fits, "{}: {result:?}", scenario.name);
+        fitting += usize::from(fits);
+    }
+    assert!(fitting > 10, "{fitting}");
+}
+
 /// Returns different values for an argument of a probe. The first one fits the sample job.
 fn values_of(argument: &ArgumentSyntax) -> Vec<String> {
     let values: &[&str] = match argument.of {
