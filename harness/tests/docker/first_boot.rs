@@ -321,7 +321,10 @@ resource "aws_instance" "server" {
     for format in ["text", "json"] {
         let args = ["plan", dir.to_str().unwrap(), "--run", "--format", format];
         let (code, out, err) = sandbox.run(&args).await;
-        assert!(code == 30 && out.contains("got (secret)"), "{out}{err}");
+        assert!(
+            code == 30 && out.contains("got ${var.db_pass}"),
+            "{out}{err}"
+        );
         // The second is its beginning in base64.
         assert!(
             !out.contains("MadeUp") && !out.contains("TWFkZVVw"),

@@ -345,7 +345,7 @@ async fn errors_show_the_line_of_each_kind_of_file_but_no_secret() {
             "rehearse.hcl",
             "engin = 1\n",
             "ls",
-            "1 | engin = 1\n    | ^^^^^\n",
+            "1 | engin = ...\n    | ^^^^^\n",
         ),
         (
             "main.tf",

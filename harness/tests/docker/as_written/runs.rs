@@ -49,7 +49,7 @@ async fn scenarios_run_on_the_configuration_and_leave_nothing() {
     assert_eq!((code, reports.len()), (0, 2), "{text}");
     for report in reports {
         let server = &report.configuration.as_ref().unwrap().agents[0];
-        assert_eq!(server.settings["log_level"], "DEBUG");
+        assert_eq!(server.settings["log_level"], "(secret)");
         assert_eq!(report.agents.len(), 2);
         assert_eq!(server.settings["acl.enabled"], false);
         assert!(report.notes().concat().contains("changed here: client."));
