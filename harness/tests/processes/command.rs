@@ -348,13 +348,15 @@ async fn errors_show_the_line_of_each_kind_of_file_but_no_secret() {
             "1 | engin = ...\n    | ^^^^^\n",
         ),
         (
-            "main.tf",
-            "locals {\n  password = \"hunter2\" x\n}\n",
+            "terraform.tfvars",
+            "password = \"hunter2\" x\n",
             "lint",
-            "error: main.tf:2:",
+            "terraform.tfvars:1:22:",
         ),
     ] {
         let sandbox = Sandbox::new();
+        let variable = "variable \"password\" {}\n";
+        std::fs::write(sandbox.folder.path().join("variables.tf"), variable).unwrap();
         std::fs::write(sandbox.folder.path().join(file), text).unwrap();
         let (code, out, err) = sandbox.run(&command.split(' ').collect::<Vec<_>>()).await;
         let printed = out + &err;
