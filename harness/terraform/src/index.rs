@@ -10,6 +10,8 @@ use super::{Resource, TerraformConfiguration};
 pub(super) struct ResourceIndex {
     addresses: OnceLock<HashMap<String, usize>>,
     kinds: OnceLock<HashMap<String, Vec<usize>>>,
+    /// The positions of the unevaluated parts that may stand for resources.
+    gaps: OnceLock<Vec<usize>>,
 }
 
 impl TerraformConfiguration {
@@ -36,6 +38,21 @@ impl TerraformConfiguration {
         });
         let places = places.get(kind).map(Vec::as_slice).unwrap_or_default();
         places.iter().filter_map(|at| self.resources.get(*at))
+    }
+
+    /// Returns whether it may have more resources whose type begins with this text, because a module is missing or a
+    /// number of instances is unknown.
+    pub fn may_lack(&self, kind: &str) -> bool {
+        let gaps = self.index.gaps.get_or_init(|| {
+            let parts = self.unevaluated.iter().enumerate();
+            let gaps =
+                parts.filter(|(_, part)| part.is_absent_module() || part.address.ends_with("[*]"));
+            gaps.map(|(at, _)| at).collect()
+        });
+        gaps.iter().map(|at| &self.unevaluated[*at]).any(|part| {
+            let is_module = part.address.rsplit('.').nth(1) == Some("module");
+            part.is_absent_module() || is_module || part.address.contains(kind)
+        })
     }
 
     /// Returns whether there is a resource of this type.

@@ -97,16 +97,6 @@ impl TerraformConfiguration {
         &self.provenance
     }
 
-    /// Returns whether it may have more resources whose type begins with this text, because a module is missing or a
-    /// number of instances is unknown.
-    pub fn may_lack(&self, kind: &str) -> bool {
-        self.unevaluated.iter().any(|part| {
-            let is_module = part.address.rsplit('.').nth(1) == Some("module");
-            part.is_absent_module()
-                || part.address.ends_with("[*]") && (is_module || part.address.contains(kind))
-        })
-    }
-
     /// Returns the errors that would prevent Terraform from creating anything, without duplicates.
     pub fn refused(&self) -> Vec<&UnevaluatedPart> {
         let mut refused: Vec<&UnevaluatedPart> = Vec::new();

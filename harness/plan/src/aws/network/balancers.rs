@@ -282,10 +282,8 @@ fn of_kind<'a>(
     configuration: &'a TerraformConfiguration,
     kind: &'a str,
 ) -> impl Iterator<Item = &'a Resource> {
-    configuration.managed().filter(move |resource| {
-        let start = resource.id.kind.strip_suffix(kind);
-        matches!(start, Some("aws_lb_" | "aws_alb_"))
-    })
+    let types = ["aws_lb_", "aws_alb_"].into_iter();
+    types.flat_map(move |start| configuration.resources_of_type(&format!("{start}{kind}")))
 }
 
 /// Returns the paths of repeated blocks.
