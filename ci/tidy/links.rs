@@ -6,12 +6,9 @@ use std::path::{Path, PathBuf};
 
 use regex::regex;
 
-crate::tests! {
-    every_link_and_every_pointer_to_the_docs_leads_somewhere: [],
-}
-
+#[test]
 fn every_link_and_every_pointer_to_the_docs_leads_somewhere() {
-    let top = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
+    let top = crate::root();
     let mut checked = 0;
     let mut broken = Vec::new();
     for file in project_files(top) {

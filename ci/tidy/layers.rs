@@ -1,13 +1,8 @@
 //! Cargo keeps the crates in their layers. This test does the same for the modules of the large crates.
 
-use std::path::Path;
 use std::sync::LazyLock;
 
 use regex::{Captures, Regex};
-
-crate::tests! {
-    no_module_imports_a_higher_layer: [],
-}
 
 /// The top-level modules of each crate from the bottom up, as in docs/architecture.md.
 const LAYERS: [(&str, &[&str]); 4] = [
@@ -111,26 +106,20 @@ fn without_braces(code: &str) -> String {
 }
 
 fn source_files() -> Vec<SourceFile> {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
-    let escaped_root = glob::Pattern::escape(root.to_str().unwrap());
-
     let mut files = Vec::new();
     for pattern in ["harness/src", "harness/*/src", "images/*/src"] {
-        for file in glob::glob(&format!("{escaped_root}/{pattern}/**/*.rs")).unwrap() {
-            let file = file.unwrap();
-            let path = file.strip_prefix(root).unwrap().to_str().unwrap();
+        for (path, text) in crate::read_all(&format!("{pattern}/**/*.rs")) {
             if path.contains("tests") || path.contains("/fake") {
                 continue;
             }
-            let text = std::fs::read_to_string(&file).unwrap();
             let lines: Vec<&str> = text
                 .lines()
                 .take_while(|line| !line.ends_with("mod tests {"))
                 .filter(|line| !line.trim_start().starts_with("//"))
                 .collect();
             files.push(SourceFile {
-                path: path.to_owned(),
-                module: module_of(path),
+                module: module_of(&path),
+                path,
                 code: lines.join("\n"),
             });
         }
@@ -165,6 +154,7 @@ fn layer_of(layers: &[&str], module: &str) -> Option<usize> {
         .position(|layer| layer.split(' ').any(|name| name == module))
 }
 
+#[test]
 fn no_module_imports_a_higher_layer() {
     let files = source_files();
     let mut upward_imports = Vec::new();

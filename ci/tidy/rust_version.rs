@@ -3,16 +3,11 @@
 use std::collections::BTreeSet;
 use std::process::Command;
 
-crate::tests! {
-    no_dependency_needs_a_newer_rust_than_its_crate_states: [Long],
-}
-
 fn cargo(args: &[&str]) -> String {
     let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     let output = Command::new(cargo)
         .args(args)
-        .arg("--offline")
-        .current_dir(env!("CARGO_MANIFEST_DIR"))
+        .current_dir(crate::root())
         .output()
         .expect("cargo starts");
     let printed = String::from_utf8_lossy(&output.stderr);
@@ -70,6 +65,8 @@ fn stated(metadata: &serde_json::Value, name: &str) -> (u32, u32) {
     rust(own["rust_version"].as_str().expect("it states its Rust"))
 }
 
+#[test]
+#[ignore = "downloads the crates of all features"]
 fn no_dependency_needs_a_newer_rust_than_its_crate_states() {
     // Only for this platform, because crates for others are not downloaded.
     let platform = format!("{}-unknown-linux-gnu", std::env::consts::ARCH);

@@ -3,18 +3,12 @@
 use std::collections::BTreeSet;
 use std::process::Command;
 
-crate::tests! {
-    cargo_build_and_the_tests_use_the_same_features: [Long],
-    only_the_crates_that_start_it_compile_the_simulator: [Long],
-    the_library_without_features_is_small: [Long],
-}
-
 /// Returns each dependency with its version and features, as cargo resolves them.
 fn dependencies(args: &[&str]) -> BTreeSet<String> {
     let output = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
         .args(["tree", "--locked", "--prefix=none", "--format={p} [{f}]"])
         .args(args)
-        .current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/.."))
+        .current_dir(crate::root())
         .output()
         .expect("cargo runs");
     let errors = String::from_utf8_lossy(&output.stderr);
@@ -25,6 +19,8 @@ fn dependencies(args: &[&str]) -> BTreeSet<String> {
         .collect()
 }
 
+#[test]
+#[ignore = "downloads the crates of all features"]
 fn cargo_build_and_the_tests_use_the_same_features() {
     let build = dependencies(&["--edges=normal,build"]);
     let tests = dependencies(&["--edges=normal,build,dev", "--workspace"]);
@@ -40,6 +36,8 @@ fn cargo_build_and_the_tests_use_the_same_features() {
     assert!(others.all(|line| !line.contains("test-util")));
 }
 
+#[test]
+#[ignore = "downloads the crates of all features"]
 fn only_the_crates_that_start_it_compile_the_simulator() {
     let of_simulator = |package: &str| {
         let all = dependencies(&[
@@ -68,6 +66,8 @@ fn only_the_crates_that_start_it_compile_the_simulator() {
     }
 }
 
+#[test]
+#[ignore = "downloads the crates of all features"]
 fn the_library_without_features_is_small() {
     let lines = dependencies(&[
         "--edges=normal,build",

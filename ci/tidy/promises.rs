@@ -1,13 +1,9 @@
 //! Each promise about live runs in `docs/aws-reference.md` names its tests in a comment, and these exist.
 
-use std::path::Path;
+use crate::{read, read_all};
 
-crate::tests! {
-    each_promise_about_live_clusters_has_a_test: [],
-}
-
+#[test]
 fn each_promise_about_live_clusters_has_a_test() {
-    let harness = Path::new(env!("CARGO_MANIFEST_DIR"));
     let mut sources = String::new();
     for folder in [
         "src/live_runs",
@@ -16,15 +12,11 @@ fn each_promise_about_live_clusters_has_a_test() {
         "tests/aws",
         "tests/docker/live",
     ] {
-        let pattern = format!(
-            "{}/{folder}/**/*.rs",
-            glob::Pattern::escape(harness.to_str().unwrap())
-        );
-        for path in glob::glob(&pattern).unwrap() {
-            sources += &std::fs::read_to_string(path.unwrap()).unwrap();
+        for (_, text) in read_all(&format!("harness/{folder}/**/*.rs")) {
+            sources += &text;
         }
     }
-    let page = std::fs::read_to_string(harness.join("../docs/aws-reference.md")).unwrap();
+    let page = read("docs/aws-reference.md");
     let section = page
         .lines()
         .skip_while(|line| *line != "### What a run can and cannot harm")

@@ -4,35 +4,13 @@
 use std::collections::BTreeSet;
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
-use std::path::{Path, PathBuf};
+use std::process::Command;
 
 use boon::{Compiler, Schemas, ValidationError};
 use serde_json::{Value, json};
 use yaml_rust2::{Yaml, YamlLoader};
 
-use crate::needs::{Need, jobs};
-
-crate::tests! {
-    every_job_of_tests_runs_in_ci_with_all_its_needs: [],
-    the_gate_runs_the_test_command_of_the_readme: [],
-    every_workflow_matches_the_schema: [],
-    an_error_in_a_workflow_is_found: [],
-    actions_are_pinned_to_a_commit: [],
-    every_job_runs_an_existing_script_that_works_outside_of_ci: [],
-    only_listed_jobs_have_write_permissions: [],
-    every_job_has_a_timeout: [],
-    a_release_is_published_only_if_it_is_complete_and_has_the_right_version: [Long],
-    an_unknown_architecture_is_refused_by_every_release_script: [],
-    the_workflow_and_the_matrix_have_all_that_the_nightly_script_runs: [],
-    an_unknown_version_or_part_is_refused_before_anything_runs: [],
-    the_action_saves_its_caches_whatever_the_verdict: [],
-    the_action_passes_each_line_of_values_as_one_argument: [],
-}
-
-fn root() -> PathBuf {
-    let harness = Path::new(env!("CARGO_MANIFEST_DIR"));
-    harness.parent().expect("the workspace").to_path_buf()
-}
+use crate::{read, root, test_jobs};
 
 fn workflows() -> Vec<(String, String)> {
     let folder = root().join(".github/workflows");
@@ -96,7 +74,7 @@ fn to_json(yaml: &Yaml) -> Value {
 
 /// Returns the errors of a workflow according to the schema, each with its position.
 fn malformed(text: &str) -> Vec<String> {
-    let schema = include_str!("../fixtures/workflow-schema.json");
+    let schema = include_str!("workflow-schema.json");
     let schema = serde_json::from_str(schema).expect("the schema is JSON");
     let mut schemas = Schemas::new();
     let mut compiler = Compiler::new();
@@ -125,12 +103,14 @@ fn innermost(error: &ValidationError) -> Vec<String> {
     error.causes.iter().flat_map(innermost).collect()
 }
 
+#[test]
 fn every_workflow_matches_the_schema() {
     for (name, text) in workflows() {
         assert_eq!(malformed(&text), Vec::<String>::new(), "{name}");
     }
 }
 
+#[test]
 fn an_error_in_a_workflow_is_found() {
     let good = "name: x\non:\n  pull_request:\npermissions: {}\njobs:\n  test:\n    runs-on: x\n    \
                 timeout-minutes: 5\n    steps:\n      - run: ci/test.sh\n";
@@ -153,6 +133,7 @@ fn an_error_in_a_workflow_is_found() {
     }
 }
 
+#[test]
 fn actions_are_pinned_to_a_commit() {
     let own = ["ci/action.yml", ".github/actions/rust/action.yml"].map(|name| {
         (
@@ -177,6 +158,7 @@ fn actions_are_pinned_to_a_commit() {
     }
 }
 
+#[test]
 fn every_job_runs_an_existing_script_that_works_outside_of_ci() {
     for (name, text) in workflows() {
         let commands = values(&text, "run");
@@ -229,6 +211,7 @@ const MAY_WRITE: &[(&str, &[&str])] = &[(
     ],
 )];
 
+#[test]
 fn only_listed_jobs_have_write_permissions() {
     for (name, text) in workflows() {
         assert!(
@@ -250,6 +233,7 @@ fn only_listed_jobs_have_write_permissions() {
     }
 }
 
+#[test]
 fn every_job_has_a_timeout() {
     for (name, text) in workflows() {
         let runs = text.matches("runs-on:").count();
@@ -259,7 +243,7 @@ fn every_job_has_a_timeout() {
 
 /// Runs a script in `ci/`. Returns exit code and output.
 fn script(name: &str, args: &[&str]) -> (Option<i32>, String) {
-    let output = std::process::Command::new(root().join("ci").join(name))
+    let output = Command::new(root().join("ci").join(name))
         .args(args)
         .output()
         .expect("it starts");
@@ -270,6 +254,8 @@ fn script(name: &str, args: &[&str]) -> (Option<i32>, String) {
     )
 }
 
+#[test]
+#[ignore = "needs GNU tools"]
 fn a_release_is_published_only_if_it_is_complete_and_has_the_right_version() {
     let version = env!("CARGO_PKG_VERSION");
     let folder = tempfile::tempdir().expect("a folder");
@@ -313,6 +299,7 @@ fn a_release_is_published_only_if_it_is_complete_and_has_the_right_version() {
     );
 }
 
+#[test]
 fn an_unknown_architecture_is_refused_by_every_release_script() {
     for name in ["release.sh", "release/tools.sh", "tool-image.sh"] {
         let (code, text) = script(name, &["riscv64"]);
@@ -321,17 +308,22 @@ fn an_unknown_architecture_is_refused_by_every_release_script() {
     }
 }
 
-fn the_workflow_and_the_matrix_have_all_that_the_nightly_script_runs() {
+fn nightly_parts() -> Vec<String> {
     let (code, listed) = script("nightly.sh", &["--list"]);
     assert_eq!(code, Some(0), "{listed}");
-    let parts: Vec<_> = listed.lines().collect();
-    let workflow = include_str!("../../../.github/workflows/nightly.yml");
+    listed.lines().map(str::to_owned).collect()
+}
+
+#[test]
+fn the_workflow_and_the_matrix_have_all_that_the_nightly_script_runs() {
+    let parts = nightly_parts();
+    let workflow = include_str!("../../.github/workflows/nightly.yml");
     let workflow = to_json(&YamlLoader::load_from_str(workflow).expect("it is YAML")[0]);
     assert_eq!(
         workflow["jobs"]["test"]["strategy"]["matrix"]["part"],
         json!(parts)
     );
-    let matrix = include_str!("../../../ci/matrix.hcl");
+    let matrix = include_str!("../../ci/matrix.hcl");
     for version in parts
         .iter()
         .filter_map(|part| part.strip_prefix("scenarios-"))
@@ -340,12 +332,13 @@ fn the_workflow_and_the_matrix_have_all_that_the_nightly_script_runs() {
     }
 }
 
+#[test]
 fn an_unknown_version_or_part_is_refused_before_anything_runs() {
     for (name, args, expected) in [
         (
             "nomad.sh",
             &["1.8.4"][..],
-            "one of: 1.6.3 1.7.7 1.9.7 1.11.2 1.11.3",
+            "one of: 1.6.3 1.7.7 1.9.7 1.11.3",
         ),
         ("nightly.sh", &["scenarios-1.8.4"], "unknown part"),
         (
@@ -366,23 +359,23 @@ fn an_unknown_version_or_part_is_refused_before_anything_runs() {
     }
 }
 
+#[test]
 fn every_job_of_tests_runs_in_ci_with_all_its_needs() {
-    let gate = fs::read_to_string(root().join(".ci/run")).unwrap();
+    let gate = read(".ci/run");
     let lists = gate
         .lines()
         .filter(|line| line.starts_with("stages=(") || line.starts_with("pool="));
     let stages =
         Vec::from_iter(lists.flat_map(|line| line.split([' ', '(', ')', '=', ',']).skip(1)));
     assert!(stages.contains(&"pool"));
-    for job in jobs::ALL.iter() {
-        let is_nightly = job.provides.contains(&Need::Nightly);
+    for job in test_jobs::all() {
+        let is_nightly = job.provides.contains("nightly");
         let (file, key) = if is_nightly {
             ("nightly", "part")
         } else {
             ("change", "job")
         };
-        let text =
-            fs::read_to_string(root().join(format!(".github/workflows/{file}.yml"))).unwrap();
+        let text = read(&format!(".github/workflows/{file}.yml"));
         let workflow = to_json(&YamlLoader::load_from_str(&text).unwrap()[0]);
         let listed = workflow["jobs"]["test"]["strategy"]["matrix"][key]
             .as_array()
@@ -397,22 +390,22 @@ fn every_job_of_tests_runs_in_ci_with_all_its_needs() {
             required.contains("netem") && !required.contains('-'),
             "{file}.yml skips a need: {required}"
         );
-        let is_stage = stages.contains(&job.name);
         assert!(
-            is_stage || is_nightly,
-            ".ci/run does not run `{}`",
+            stages.contains(&job.name.as_str()) || nightly_parts().contains(&job.name),
+            "neither .ci/run nor ci/nightly.sh runs `{}`",
             job.name
         );
     }
 }
 
+#[test]
 fn the_gate_runs_the_test_command_of_the_readme() {
-    let readme = fs::read_to_string(root().join("README.md")).unwrap();
+    let readme = read("README.md");
     let (command, _) = readme
         .lines()
         .find_map(|line| line.split_once("# test rehearse itself"))
         .unwrap();
-    let gate = fs::read_to_string(root().join(".ci/run")).unwrap();
+    let gate = read(".ci/run");
     assert!(
         gate.contains(&format!(" {} --no-fail-fast\n", command.trim())),
         "{command}"
@@ -421,7 +414,7 @@ fn the_gate_runs_the_test_command_of_the_readme() {
 
 /// Returns the action's steps that run even if `rehearse` fails.
 fn action_steps() -> Vec<Value> {
-    let text = fs::read_to_string(root().join("ci/action.yml")).unwrap();
+    let text = read("ci/action.yml");
     let action = to_json(&YamlLoader::load_from_str(&text).unwrap()[0]);
     let steps = action["runs"]["steps"].as_array().unwrap();
     let last = steps.iter().position(|step| step["id"] == "rehearse");
@@ -434,6 +427,7 @@ fn action_steps() -> Vec<Value> {
     before.iter().chain(always).cloned().collect()
 }
 
+#[test]
 fn the_action_saves_its_caches_whatever_the_verdict() {
     let (mut restored, mut saved) = (Vec::new(), Vec::new());
     for mut step in action_steps() {
@@ -460,14 +454,21 @@ fn run_action(variables: &str) -> (Option<i32>, String) {
         .unwrap();
     assert_eq!(step["env"]["VARS"], "${{ inputs.var }}");
     assert_eq!(step["env"]["OLD_VARS"], "${{ inputs['old-var'] }}");
-    let files = [
-        ("bin/rehearse", "#!/bin/sh\nprintf '%s\\n' \"$@\"\n"),
-        ("step", step["run"].as_str().unwrap()),
-    ];
-    let line = format!("GITHUB_BASE_REF= COMMAND=test JOBS=jobs {variables} bash -e step");
-    super::job_sources::shell(&files, &line)
+    let script = format!(
+        "rehearse() {{ printf '%s\\n' \"$@\"; }}\nGITHUB_BASE_REF= COMMAND=test JOBS=jobs {variables}\n{}",
+        step["run"].as_str().unwrap()
+    );
+    let folder = tempfile::tempdir().unwrap();
+    let mut bash = Command::new("bash");
+    bash.args(["-ec", &script]).current_dir(folder.path());
+    let output = bash.output().unwrap();
+    (
+        output.status.code(),
+        String::from_utf8(output.stdout).unwrap(),
+    )
 }
 
+#[test]
 fn the_action_passes_each_line_of_values_as_one_argument() {
     let values = "VARS='a=$(id) *\n\nb=\\n \"c\"\n' OLD_VARS='a=1 2'";
     let new = "--var=a=$(id) *\n--var=b=\\n \"c\"\n";

@@ -5,16 +5,6 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-crate::tests! {
-    every_source_file_is_compiled: [],
-    a_forgotten_file_is_found: [],
-    no_test_is_left_out_by_the_compiler: [],
-    no_test_returns_early: [],
-    an_early_return_is_found: [],
-    the_agent_has_no_let_chains: [],
-    let_chains_are_found: [],
-}
-
 /// Returns the sources of all crates, with their text.
 fn sources() -> Vec<(PathBuf, String)> {
     sources_in("src")
@@ -22,7 +12,7 @@ fn sources() -> Vec<(PathBuf, String)> {
 
 /// Returns the Rust files below all folders with this name, with their text.
 fn sources_in(name: &str) -> Vec<(PathBuf, String)> {
-    let workspace = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+    let workspace = crate::root();
     let mut found = Vec::new();
     let mut folders = vec![workspace.join("harness"), workspace.join("images")];
     while let Some(folder) = folders.pop() {
@@ -33,7 +23,7 @@ fn sources_in(name: &str) -> Vec<(PathBuf, String)> {
                 folders.push(path);
             } else if is_source
                 && path
-                    .strip_prefix(&workspace)
+                    .strip_prefix(workspace)
                     .is_ok_and(|path| path.iter().any(|part| part == name))
             {
                 let text = fs::read_to_string(&path).expect("the file is text");
@@ -80,12 +70,14 @@ fn declares_for(file: &Path, folder: &Path) -> bool {
         || file.with_extension("") == folder
 }
 
+#[test]
 fn every_source_file_is_compiled() {
     let sources = sources();
     assert!(sources.len() > 500, "{} sources", sources.len());
     assert_eq!(forgotten(&sources), Vec::<String>::new());
 }
 
+#[test]
 fn a_forgotten_file_is_found() {
     let planted = [
         ("x/src/lib.rs", "mod a;\nmod b;\n"),
@@ -142,6 +134,7 @@ fn early_returns(text: &str, in_every_function: bool) -> Vec<usize> {
     found
 }
 
+#[test]
 fn no_test_is_left_out_by_the_compiler() {
     let mut files = with_own_harness();
     files.retain(|(_, text)| text.lines().any(is_test_attribute));
@@ -153,6 +146,7 @@ fn no_test_is_left_out_by_the_compiler() {
     );
 }
 
+#[test]
 fn no_test_returns_early() {
     let mut found = BTreeSet::new();
     for (files, own) in [
@@ -171,6 +165,7 @@ fn no_test_returns_early() {
     );
 }
 
+#[test]
 fn an_early_return_is_found() {
     let function = "fn a() {\n    let Some(b) = c else {\n        return;\n    };\n}\n";
     assert_eq!(early_returns(function, true), [3]);
@@ -194,6 +189,7 @@ fn let_chains(text: &str) -> Vec<usize> {
     found
 }
 
+#[test]
 fn the_agent_has_no_let_chains() {
     let sources = sources();
     let of_agent = sources.iter().filter(|(path, _)| {
@@ -212,6 +208,7 @@ fn the_agent_has_no_let_chains() {
     );
 }
 
+#[test]
 fn let_chains_are_found() {
     let chain = "if let Some(a) = b\n    && a\n{\n}\nif a\n    && let Some(b) = c\n{\n}\n";
     assert_eq!(let_chains(chain), [2, 6]);
