@@ -101,7 +101,7 @@ for case in "${cases[@]}"; do
         canary-promote
       ;;
     shop)
-      image=$("$root/ci/shop.sh")
+      image=$("$root/ci/images.sh" shop)
       (cd "$root/jobs/shop" && compare shop job test . --job-var={proxy,store,web}_image="$image")
       ;;
   esac

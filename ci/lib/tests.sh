@@ -40,7 +40,7 @@ install_need() {
     namespaces) install_if_missing ip iproute2 ;;
     netem) modprobe sch_netem || apt-get install -y -q "linux-modules-extra-$(uname -r)" ;;
     nomad) [ -n "${REHEARSE_NOMAD_BINARY:-}" ] || ci/nomad.sh ;;
-    consul | vault | moto | machines | repositories | postgres) "ci/$1.sh" ;;
+    consul | vault | moto | machines | repositories | images) "ci/$1.sh" ;;
     terraform | providers) ci/terraform.sh ;;
     versions) for version in 1.6.3 1.7.7 1.9.7 1.11.3; do ci/nomad.sh "$version"; done ;;
     emulation)

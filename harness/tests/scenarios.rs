@@ -1,12 +1,13 @@
 //! Runs each built-in scenario as a separate test, called `NAME::simulator`, on a new cluster of simulated agents with
-//! faster timers. The reports are in `target/rehearsals/tests`.
+//! faster timers.
 //!
 //! The quick ones are instead part of the main job of the command, which a plain `cargo test` runs from end to end. On
-//! real Nomad, the test of the README runs two of them, and the third is `NAME::nomad_itself`.
+//! real Nomad, `docker/defaults.rs` runs two of them, and the third is `NAME::nomad_itself`.
 //!
 //! A test passes only if its scenario passes. If no simulated cluster can run a scenario here, its test is called
 //! `NAME::simulator::is_skipped`, and checks only that.
 
+mod evidence;
 mod needs;
 
 use std::path::Path;
@@ -18,6 +19,7 @@ use rehearse_nomad::target::Capability;
 use rehearse_scenario::report::{Report, Verdict};
 use rehearse_scenario::scenario::{self, Scenario};
 
+use evidence::TestFolder;
 use needs::{Need, Test, find};
 
 /// How many times faster the timers of simulated agents run, unless a scenario allows less.
@@ -29,6 +31,31 @@ const LIGHT_LOAD: [(&str, u32); 3] = [("writes", 5), ("requests", 10), ("childre
 
 /// The scenarios of a plain `cargo test`. The first two are those of the README.
 const QUICK: [&str; 3] = ["leader-failover", "job-rollout", "mutual-tls-refusals"];
+
+/// The scenarios of the gate: one for each kind of fault, and for each way to change a job. The others are variants.
+const IN_GATE: [&str; 21] = [
+    "backlog-beyond-capacity",
+    "batch-periodic-dispatch",
+    "broken-reload",
+    "canary-promote",
+    "certificate-rotation",
+    "client-loss",
+    "client-reconnects",
+    "cluster-stop-start",
+    "job-revert",
+    "leader-full-disk",
+    "leader-isolated",
+    "leader-pause",
+    "leader-rpc-blocked",
+    "leader-starved",
+    "mutual-tls-refusals",
+    "node-drain",
+    "one-way-line",
+    "server-upgrade",
+    "slow-follower",
+    "snapshot-and-disaster-recovery",
+    "wrong-gossip-key",
+];
 
 /// What these clusters never have. Simulated agents support one region, without Consul and Vault, and no test may end
 /// other people's containers.
@@ -46,7 +73,7 @@ fn main() {
     // One cluster at a time, because they share the machine. For nextest, a test group does this.
     args.test_threads = Some(1);
     let mut library = scenario::built_in();
-    for name in QUICK {
+    for name in QUICK.into_iter().chain(IN_GATE) {
         let exists = library.iter().any(|scenario| scenario.name == name);
         assert!(exists, "there is no scenario `{name}`");
     }
@@ -64,7 +91,7 @@ fn main() {
 
 /// Runs the README's scenarios, in Docker if there is one, and compares them with a run that has another setting.
 fn the_main_job() {
-    let folder = tempfile::tempdir().unwrap();
+    let folder = TestFolder::new();
     let target = if has_docker() { "docker" } else { "process" };
     let rehearse =
         |line: &str, code| output_of(command_in(folder.path()).args(line.split(' ')), code);
@@ -124,6 +151,9 @@ fn test_of(scenario: Scenario) -> Test {
     } else {
         ("simulator", Verdict::Passed)
     };
+    if expected == Verdict::Passed && !IN_GATE.contains(&scenario.name.as_str()) {
+        needs.push(Need::Variant);
+    }
     Test::new(&format!("{}::{suffix}", scenario.name), &needs, move || {
         assert_verdict(&scenario, target, expected);
     })
@@ -139,13 +169,8 @@ fn uses(scenario: &Scenario, capabilities: &[Capability]) -> bool {
 /// Runs a scenario on a new cluster. The seed is fixed, so that a failure can be repeated.
 fn assert_verdict(scenario: &Scenario, target: &str, expected: Verdict) {
     let name = scenario.name.as_str();
-    let folder = tempfile::tempdir().unwrap();
-    let reports = Path::new(env!("CARGO_TARGET_TMPDIR"))
-        .join("../rehearsals/tests")
-        .join(name);
-    if reports.exists() {
-        std::fs::remove_dir_all(&reports).unwrap();
-    }
+    let folder = TestFolder::new();
+    let reports = folder.path().join("reports");
     let mut command = command_in(folder.path());
     command.args(["run", name, "--seed=1", "--pull=never", "--target", target]);
     command.arg("--report").arg(&reports);

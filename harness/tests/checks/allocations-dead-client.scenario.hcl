@@ -1,4 +1,5 @@
 # failed: 1 ended with its client
+# variant
 
 scenario "allocations-dead-client" {
   description = "the servers have not noticed yet that the client is dead"

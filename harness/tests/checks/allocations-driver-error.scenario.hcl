@@ -1,4 +1,5 @@
 # failed: /no/such/program
+# variant
 
 scenario "allocations-driver-error" {
   description = "the driver cannot start the task"

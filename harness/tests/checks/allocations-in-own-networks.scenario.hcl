@@ -1,4 +1,5 @@
 # passed
+# variant
 
 scenario "allocations-in-own-networks" {
   description = "tasks start on a cluster of processes that have networks of their own"

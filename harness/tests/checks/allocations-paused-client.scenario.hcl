@@ -1,4 +1,5 @@
 # failed: client-1
+# variant
 
 scenario "allocations-paused-client" {
   description = "the servers still list what runs on a paused client"

@@ -1,4 +1,5 @@
 # failed: `t` of `talks.g[0]` on `client-1` does not run after 1 start
+# variant
 
 scenario "client-tasks-in-outage" {
   description = "a task outlives the only server, but does not start again after a reboot of its client"

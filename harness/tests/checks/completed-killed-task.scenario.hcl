@@ -1,4 +1,5 @@
 # failed: was killed before it had finished
+# variant
 
 scenario "completed-killed-task" {
   description = "Nomad calls a batch task complete that a drain has killed"

@@ -1,4 +1,5 @@
 # failed: has no allocation yet; Nomad cannot place `parameterized/dispatch-
+# variant
 
 scenario "completed-waiting-child" {
   description = "the second of two dispatched jobs is never placed"

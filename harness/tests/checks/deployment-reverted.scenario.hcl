@@ -1,4 +1,5 @@
 # failed: deployment of version 1 is failed
+# variant
 
 scenario "deployment-reverted" {
   description = "the successful deployment of a revert does not count for the version that has failed"

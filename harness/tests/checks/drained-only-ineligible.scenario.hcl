@@ -1,4 +1,5 @@
 # failed: ineligible, but still runs 1 allocation
+# variant
 
 scenario "drained-only-ineligible" {
   description = "an ineligible node keeps its work"

@@ -1,4 +1,5 @@
 # failed: 1 node drained: not within
+# variant
 
 scenario "drained-task-still-runs" {
   description = "Nomad ends a drain before the last task has ended"

@@ -1,4 +1,5 @@
 # passed
+# variant
 
 scenario "leader-watch-failover" {
   description = "the watches see a failover right after their start"

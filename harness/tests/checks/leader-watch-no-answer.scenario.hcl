@@ -1,4 +1,5 @@
 # passed
+# variant
 
 scenario "leader-watch-no-answer" {
   description = "a time without any answer is a time without a leader"

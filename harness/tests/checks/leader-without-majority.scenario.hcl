@@ -1,4 +1,5 @@
 # failed: one leader on all running servers: not within
+# variant
 
 scenario "leader-without-majority" {
   description = "a leader whose followers are dead still reports itself for a moment"

@@ -1,4 +1,5 @@
 # passed
+# variant
 
 scenario "load-hanging-client" {
   description = "the measurements show a client that hangs with all instances"

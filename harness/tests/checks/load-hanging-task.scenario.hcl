@@ -1,4 +1,5 @@
 # failed: of the requests to `whoami` failed
+# variant
 
 scenario "load-hanging-task" {
   description = "one instance does not answer"

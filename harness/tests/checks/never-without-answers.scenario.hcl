@@ -1,4 +1,5 @@
 # inconclusive: so nothing is proved
+# variant
 
 scenario "never-without-answers" {
   description = "without a leader, nobody can say whether a deployment has failed"

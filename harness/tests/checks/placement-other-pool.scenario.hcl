@@ -1,4 +1,5 @@
 # failed: it runs on `client-1`
+# variant
 
 scenario "placement-other-pool" {
   description = "a new client is in another node pool than the job"

@@ -1,4 +1,5 @@
 # failed: healthy instances of `whoami.web`, but there must be 2
+# variant
 
 scenario "rollout-watch-all-at-once" {
   description = "a forced drain stops all instances at once"

@@ -1,4 +1,5 @@
 # passed
+# variant
 
 scenario "rollout-watch-one-by-one" {
   description = "the measurements show the instance that is being replaced"

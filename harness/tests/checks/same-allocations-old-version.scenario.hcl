@@ -1,4 +1,5 @@
 # failed: version 1 has no allocation
+# variant
 
 scenario "same-allocations-old-version" {
   description = "the newest version cannot be placed"

@@ -1,4 +1,5 @@
 # failed: was restarted
+# variant
 
 scenario "same-allocations-restarted-client" {
   description = "the servers have not heard yet that a task has ended with its client"

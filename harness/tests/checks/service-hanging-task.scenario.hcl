@@ -1,4 +1,5 @@
 # failed: no response within
+# variant
 
 scenario "service-hanging-task" {
   description = "Nomad considers a task healthy that does not answer"

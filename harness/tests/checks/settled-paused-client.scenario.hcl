@@ -1,4 +1,5 @@
 # failed: breaks the rule `clients`
+# variant
 
 scenario "settled-paused-client" {
   description = "the servers have not noticed yet that the client is paused"

@@ -1,4 +1,5 @@
 # failed: the job is not registered
+# variant
 
 scenario "settled-vanished-job" {
   description = "a command may have stopped the job, but no step says so"

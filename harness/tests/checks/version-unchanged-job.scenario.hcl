@@ -1,4 +1,5 @@
 # failed: is at version 0
+# variant
 
 scenario "version-unchanged-job" {
   description = "the same job makes no new version"

@@ -1,4 +1,5 @@
 # failed: 3 healthy voters: not within
+# variant
 
 scenario "voters-dead-server" {
   description = "autopilot has not noticed yet that a server is dead"

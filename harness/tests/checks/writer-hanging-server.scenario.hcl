@@ -1,4 +1,5 @@
 # passed
+# variant
 
 scenario "writer-hanging-server" {
   description = "the measurements show a server that hangs for longer than a write may take"

@@ -10,7 +10,7 @@ use rehearse_terraform::{VariableInputs, read};
 use super::needs;
 
 crate::tests! {
-    nomad_itself_lint_and_the_simulator_refuse_the_same_files: [Nomad],
+    nomad_itself_lint_and_the_simulator_refuse_the_same_files: [Nomad, Variant],
 }
 
 const GOOD: &str = r#"data_dir = "/opt/nomad"

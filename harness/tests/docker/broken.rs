@@ -10,8 +10,8 @@ use super::Sandbox;
 crate::tests! {
     faults_of_a_killed_run_are_reported_and_undone: [Docker],
     every_command_reports_missing_parts_of_a_cluster: [Agents],
-    the_next_command_completes_an_interrupted_down: [Docker],
-    text_from_a_cluster_is_escaped: [Docker],
+    the_next_command_completes_an_interrupted_down: [Docker, Variant],
+    text_from_a_cluster_is_escaped: [Docker, Variant],
 }
 
 /// Starts a small cluster.

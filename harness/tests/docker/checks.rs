@@ -5,7 +5,8 @@
 //!   Measurements are checked with limits that only the fault can reach, so their scenarios pass.
 //! - `# note: TEXT` or `# no note: TEXT`, optional: what one of the report's notes must contain, or none may.
 //! - `# options: ...`, optional: further options of `rehearse run`.
-//! - `# nightly`, optional: it is left out of the gate, e.g. because it waits for one of Nomad's long timers.
+//! - `# variant`, optional: it is left out of the gate, unless the product has changed.
+//! - `# nightly`, optional: it is slow, e.g. because it waits for one of Nomad's long timers.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -73,6 +74,7 @@ pub(crate) fn tests() -> Vec<Test> {
         if check.needs_consul() {
             needs.extend([Need::Docker, Need::Consul]);
         }
+        needs.extend(check.comment("variant").map(|_| Need::Variant));
         needs.extend(check.comment("nightly").map(|_| Need::Nightly));
         Test::new(&name, &needs, move || run(check))
     };

@@ -11,7 +11,7 @@ use crate::needs::find;
 
 crate::tests! {
     the_nomad_command_shows_the_cluster_and_manages_access_and_drains: [Agents, Nomad],
-    the_nomad_command_plans_runs_changes_and_stops_a_job: [Agents, Nomad],
+    the_nomad_command_plans_runs_changes_and_stops_a_job: [Agents, Nomad, Variant],
     the_nomad_command_promotes_and_fails_deployments: [Agents, Nomad],
 }
 

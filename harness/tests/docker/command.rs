@@ -13,12 +13,12 @@ crate::tests! {
     invalid_input_gives_exit_code_2_and_a_hint: [Docker],
     a_file_that_is_not_nomad_is_refused: [Docker],
     without_an_engine_the_exit_code_is_10: [Docker],
-    a_cluster_that_does_not_come_up_gives_exit_code_20_and_the_agents_logs: [Agents],
+    a_cluster_that_does_not_come_up_gives_exit_code_20_and_the_agents_logs: [Agents, Variant],
     reports_are_written_to_the_given_folder_and_can_be_compared: [Agents],
     an_interrupted_run_heals_its_faults_and_gives_exit_code_31: [Agents],
     a_command_that_fails_early_removes_the_reports_of_an_earlier_one: [],
-    a_cluster_has_one_run_at_a_time_and_belongs_to_its_state_folder: [Docker],
-    the_tour_runs_all_steps_and_leaves_only_its_report: [Agents],
+    a_cluster_has_one_run_at_a_time_and_belongs_to_its_state_folder: [Docker, Variant],
+    the_tour_runs_all_steps_and_leaves_only_its_report: [Agents, Variant],
     options_are_read_from_rehearse_hcl: [Agents],
 }
 

@@ -8,8 +8,8 @@ use super::Sandbox;
 use crate::needs::find;
 
 crate::tests! {
-    every_law_holds_on_the_simulator: [Agents],
-    every_law_holds_on_nomad_itself: [Docker, Nomad],
+    every_law_holds_on_the_simulator: [Agents, Variant],
+    every_law_holds_on_nomad_itself: [Docker, Nomad, Variant],
     the_first_line_names_an_agent_that_ended_and_the_cause: [Agents],
 }
 
@@ -26,7 +26,6 @@ async fn every_law_holds_on_the_simulator() {
     let version = target.engine().version.parse().unwrap();
     let cases = rehearse_conformance::cases();
     let score = rehearse_conformance::check(target, &cases, &version, &options, |_| {}).await;
-    cluster.tear_down().await.unwrap();
     let score = score.expect("no agent has ended");
     eprintln!("{}", score.sentence());
     let broken: Vec<_> = score
@@ -46,13 +45,18 @@ async fn every_law_holds_on_the_simulator() {
         .filter(|o| !o.left.is_empty())
         .collect();
     assert!(left.is_empty(), "left behind: {left:#?}");
+    cluster.tear_down().await.unwrap();
 }
 
 async fn every_law_holds_on_nomad_itself() {
     let sandbox = Sandbox::new().await;
+    // A kept cluster still has its logs if a law is broken.
+    let binary = format!("--nomad-binary={}", find::nomad().unwrap().display());
+    sandbox
+        .run_ok(&["up", "laws", "--engine=binary", &binary])
+        .await;
     let mut command = sandbox.rehearse();
-    command.args(["conformance", "--engine", "binary", "--format", "json"]);
-    command.arg("--nomad-binary").arg(find::nomad().unwrap());
+    command.args(["conformance", "--cluster=laws", "--format=json"]);
     // It may take longer than the sandbox allows for other commands.
     let output = command.output().await.unwrap();
     let err = String::from_utf8_lossy(&output.stderr);
@@ -76,6 +80,7 @@ async fn every_law_holds_on_nomad_itself() {
     assert_eq!(outcomes.len(), rehearse_conformance::cases().len());
     // Only a few laws may be for other versions.
     assert!(kept.len() > 4 * others.len(), "{others:#?}");
+    sandbox.run_ok(&["down", "laws"]).await;
 }
 
 async fn the_first_line_names_an_agent_that_ended_and_the_cause() {

@@ -3,7 +3,7 @@
 use crate::Sandbox;
 
 crate::tests! {
-    the_tests_of_the_example_pass_and_leave_nothing: [Docker, Namespaces, Machines],
+    the_tests_of_the_example_pass_and_leave_nothing: [Docker, Namespaces, Machines, Variant],
 }
 
 /// What the runner tells this test. It would mislead the example's runners, and make cargo compile again.

@@ -15,7 +15,7 @@ use super::Sandbox;
 
 crate::tests! {
     isolation_drops_packets_in_both_directions: [Docker],
-    a_network_fault_covers_an_agent_that_is_added_later: [Docker],
+    a_network_fault_covers_an_agent_that_is_added_later: [Docker, Variant],
     a_slow_line_has_the_requested_rate_and_heals_completely: [Docker],
     a_late_line_has_the_requested_delay_and_heals_completely: [Docker, Netem],
     an_agent_with_a_damaged_log_stops_and_healing_resets_its_data_once: [Docker],

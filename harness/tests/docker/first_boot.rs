@@ -7,14 +7,14 @@ use super::Sandbox;
 
 crate::tests! {
     a_copied_file_keeps_its_mode: [Docker, Nightly],
-    the_projects_user_data_succeeds_and_can_run_twice: [Docker],
+    the_projects_user_data_succeeds_and_can_run_twice: [Docker, Variant],
     a_script_that_fails_or_loops_is_reported_with_its_line_and_output: [Docker],
-    what_root_may_do_on_a_machine_also_works_in_the_container: [Docker],
-    problems_of_a_second_run_are_found: [Docker],
-    containers_that_cannot_start_are_the_cause_and_are_removed: [Docker],
-    a_cloud_config_is_executed_like_by_cloud_init: [Docker],
-    output_that_a_script_sends_to_a_log_and_ignored_errors_are_reported: [Docker],
-    a_script_that_does_not_install_nomad_runs_as_if_the_image_had_it: [Docker],
+    what_root_may_do_on_a_machine_also_works_in_the_container: [Docker, Variant],
+    problems_of_a_second_run_are_found: [Docker, Variant],
+    containers_that_cannot_start_are_the_cause_and_are_removed: [Docker, Variant],
+    a_cloud_config_is_executed_like_by_cloud_init: [Docker, Variant],
+    output_that_a_script_sends_to_a_log_and_ignored_errors_are_reported: [Docker, Variant],
+    a_script_that_does_not_install_nomad_runs_as_if_the_image_had_it: [Docker, Variant],
     a_secret_is_neither_in_the_output_of_a_script_nor_in_the_name_of_a_file: [Docker],
 }
 

@@ -15,8 +15,8 @@ use super::leftovers::{SOON, TICK, signal, wait_for_reaper, word_after};
 
 crate::tests! {
     a_second_signal_ends_a_run_and_its_cluster_is_removed_later: [Docker, Routes],
-    a_second_signal_ends_up_and_its_cluster_is_removed_later: [Docker, Routes],
-    a_fault_on_a_cluster_that_stays_is_worth_a_longer_wait: [Docker, Routes],
+    a_second_signal_ends_up_and_its_cluster_is_removed_later: [Docker, Routes, Variant],
+    a_fault_on_a_cluster_that_stays_is_worth_a_longer_wait: [Docker, Routes, Variant],
 }
 
 const SMALL: &str = "--engine simulator --servers 1 --clients 1";

@@ -20,10 +20,10 @@ use crate::needs::find;
 
 crate::tests! {
     every_probe_that_names_a_job_has_a_row: [],
-    settled_waits_for_checks: [Agents],
+    settled_waits_for_checks: [Agents, Variant],
     settled_waits_for_checks_on_nomad_itself: [Nightly, Agents, Nomad],
     settled_waits_for_checks_in_consul_on_nomad_itself: [Nightly, Docker, Nomad, Consul],
-    a_test_can_deploy_one_id_from_two_namespaces: [Agents],
+    a_test_can_deploy_one_id_from_two_namespaces: [Agents, Variant],
     probes_follow_a_job_into_its_namespace_on_nomad_itself: [Nightly, Docker, Nomad, Consul],
     no_paused_server_costs_a_request_on_nomad_itself: [Nightly, Agents, Nomad],
     no_isolated_server_costs_a_request_on_nomad_itself: [Nightly, Agents, Namespaces, Nomad],

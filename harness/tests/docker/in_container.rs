@@ -24,7 +24,7 @@ crate::tests! {
     a_configuration_boots_over_tcp: [Docker, Namespaces, Nightly],
     consul_and_vault_start_beside_nomad_itself: [Docker, Namespaces, Nomad, Consul, Vault, Nightly],
     nothing_is_left_if_a_run_is_killed_with_its_reaper: [Docker, Namespaces, Nightly],
-    nothing_is_left_if_the_start_of_nomad_itself_is_killed_with_its_reaper: [Docker, Namespaces, Nomad],
+    nothing_is_left_if_the_start_of_nomad_itself_is_killed_with_its_reaper: [Docker, Namespaces, Nomad, Variant],
     nothing_is_left_if_a_container_in_the_hosts_network_is_killed: [Docker, Namespaces, Nightly],
     a_proxy_that_closes_idle_streams_does_not_end_a_run: [Docker, Namespaces, Nightly],
     nothing_is_created_without_the_deputy: [Docker, Namespaces, Nightly],

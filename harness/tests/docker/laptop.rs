@@ -18,10 +18,10 @@ crate::tests! {
     a_fault_that_the_kernel_ignores_is_an_error: [Docker, Namespaces],
     agents_start_with_the_library_folder_of_arch: [Docker, Namespaces],
     an_active_conda_environment_does_not_stop_a_cluster: [Docker],
-    a_demonstration_replaces_a_missing_release_but_not_a_wrong_one: [Agents],
-    a_slow_nomad_gets_as_long_as_the_timeout_allows: [Agents],
+    a_demonstration_replaces_a_missing_release_but_not_a_wrong_one: [Agents, Variant],
+    a_slow_nomad_gets_as_long_as_the_timeout_allows: [Agents, Variant],
     a_shim_of_asdf_or_mise_leads_to_nomad_itself: [Agents, Nomad],
-    nomad_itself_runs_tasks_on_a_base_image_without_its_user: [Docker, Nomad],
+    nomad_itself_runs_tasks_on_a_base_image_without_its_user: [Docker, Nomad, Variant],
 }
 
 const TOOL: &str = "/usr/local/bin/rehearse-agent";

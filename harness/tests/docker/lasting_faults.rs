@@ -50,7 +50,7 @@ enum Runtime {
 type Case = (Fault, Start, Runtime);
 
 /// All other cases are nightly.
-const IN_GATE: [Case; 2] = [
+const NOT_NIGHTLY: [Case; 2] = [
     (Fault::Detach, Start::Kill, Runtime::Docker),
     (Fault::BlockRpc, Start::Command, Runtime::Processes),
 ];
@@ -199,7 +199,9 @@ fn test(case: Case) -> Test {
         Some(Capability::Throttle | Capability::Squeeze) => needs.push(Need::Limits),
         _ => {}
     }
-    if !IN_GATE.contains(&case) {
+    if NOT_NIGHTLY.contains(&case) {
+        needs.push(Need::Variant);
+    } else {
         needs.push(Need::Nightly);
     }
 

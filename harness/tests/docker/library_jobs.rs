@@ -13,8 +13,8 @@ use super::Sandbox;
 use super::needs::find;
 
 crate::tests! {
-    tasks_in_a_closed_network_get_a_mock_and_files: [Docker],
-    tasks_get_a_mock_files_and_a_host_volume_on_nomad_itself: [Docker, Nomad],
+    tasks_in_a_closed_network_get_a_mock_and_files: [Docker, Variant],
+    tasks_get_a_mock_files_and_a_host_volume_on_nomad_itself: [Docker, Nomad, Variant],
     tasks_of_processes_reach_a_mock: [Agents],
     tasks_of_processes_with_own_networks_reach_a_mock: [Agents, Namespaces],
     a_lost_request_has_its_cause_and_line: [Docker],

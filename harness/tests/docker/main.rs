@@ -16,8 +16,11 @@ mod command;
 mod companions;
 mod conformance;
 mod containers;
+mod defaults;
 mod documents;
 mod emulated;
+#[path = "../evidence/mod.rs"]
+mod evidence;
 mod example;
 mod faults;
 mod first_boot;
@@ -63,6 +66,8 @@ use rehearse_cluster::engine::EngineKind;
 use rehearse_cluster::process::ProcessRuntime;
 use rehearse_nomad::environment::Environment;
 use tokio::io::AsyncReadExt as _;
+
+use self::evidence::TestFolder;
 
 /// Runs one test at a time with `cargo test`. For nextest, `.config/nextest.toml` says which may run side by side.
 static ONE_AT_A_TIME: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
@@ -111,6 +116,7 @@ fn main() {
         companions::scenarios::tests(),
         conformance::tests(),
         containers::tests(),
+        defaults::tests(),
         documents::tests(),
         documents::page::tests(),
         documents::shown::tests::tests(),
@@ -159,7 +165,7 @@ fn main() {
 struct Sandbox {
     docker: Arc<dyn AgentRuntime>,
     environment: Environment,
-    folder: tempfile::TempDir,
+    folder: TestFolder,
     _turn: tokio::sync::MutexGuard<'static, ()>,
 }
 
@@ -178,8 +184,8 @@ impl Sandbox {
         }
     }
 
-    fn folders() -> (tempfile::TempDir, Environment) {
-        let folder = tempfile::tempdir().expect("there is a place for temporary files");
+    fn folders() -> (TestFolder, Environment) {
+        let folder = TestFolder::new();
         let own = Environment::of_process();
         let environment = Environment {
             state_root: folder.path().join("rehearse"),
@@ -331,24 +337,6 @@ impl Sandbox {
     /// Checks that nothing of the cluster is left.
     async fn assert_nothing_left(&self, cluster: &str) {
         assert_eq!(self.left_of(cluster).await, Vec::<String>::new());
-    }
-}
-
-/// Removes the clusters of a failed test, so that they do not disturb the next one.
-impl Drop for Sandbox {
-    fn drop(&mut self) {
-        if !std::thread::panicking() {
-            return;
-        }
-        let folders = std::fs::read_dir(&self.environment.state_root);
-        let folders = folders.into_iter().flatten().flatten();
-        let hidden = |name: &std::ffi::OsStr| name.as_encoded_bytes().starts_with(b".");
-        for folder in folders.filter(|folder| !hidden(&folder.file_name())) {
-            let mut down = std::process::Command::new(env!("CARGO_BIN_EXE_rehearse"));
-            down.env("XDG_STATE_HOME", self.folder.path());
-            let ended = down.arg("down").arg(folder.file_name()).status();
-            eprintln!("a failed test's `{:?}`: {ended:?}", folder.file_name());
-        }
     }
 }
 

@@ -8,8 +8,8 @@ use crate::Sandbox;
 use crate::needs::find;
 
 crate::tests! {
-    a_setting_of_ours_that_nomad_itself_refuses_is_our_bug: [Docker, Nomad],
-    a_job_is_not_tested_if_no_template_of_nomad_itself_can_read_consul: [Docker, Nomad, Consul, Vault],
+    a_setting_of_ours_that_nomad_itself_refuses_is_our_bug: [Docker, Nomad, Variant],
+    a_job_is_not_tested_if_no_template_of_nomad_itself_can_read_consul: [Docker, Nomad, Consul, Vault, Variant],
 }
 
 const UPGRADE: &str = r#"

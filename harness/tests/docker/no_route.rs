@@ -15,7 +15,7 @@ use super::Sandbox;
 
 crate::tests! {
     scenarios_reach_tasks_through_the_relay: [Docker, Namespaces, Nightly],
-    the_users_check_reaches_tasks_of_nomad_itself_through_the_relay: [Docker, Namespaces, Nomad],
+    the_users_check_reaches_tasks_of_nomad_itself_through_the_relay: [Docker, Namespaces, Nomad, Variant],
     a_test_reaches_its_job_through_the_relay: [Docker, Namespaces],
     a_relay_that_is_gone_is_not_blamed_on_the_job: [Docker, Namespaces, Nightly],
 }

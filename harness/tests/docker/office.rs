@@ -12,15 +12,15 @@ use crate::needs::find;
 
 crate::tests! {
     routes_to_all_private_networks_are_named_and_a_subnet_can_be_chosen: [Docker, Namespaces],
-    a_tag_of_the_user_outlives_the_image_of_an_older_program: [Docker],
-    root_in_an_ordinary_container_runs_nomad_itself: [Docker, Nomad, Machines],
+    a_tag_of_the_user_outlives_the_image_of_an_older_program: [Docker, Variant],
+    root_in_an_ordinary_container_runs_nomad_itself: [Docker, Nomad, Machines, Variant],
     the_default_release_is_2_1_1_also_for_what_needs_a_recent_one: [Agents],
-    a_kept_cluster_of_nomad_itself_keeps_its_version: [Agents, Nomad],
+    a_kept_cluster_of_nomad_itself_keeps_its_version: [Agents, Nomad, Variant],
     a_running_cluster_names_the_version_that_a_job_needs: [Agents],
     a_session_in_which_nomad_itself_starts_no_task_makes_a_run_inconclusive: [Nightly, Namespaces, Versions],
     a_skip_that_the_options_show_starts_no_cluster: [Agents],
     a_wrong_setting_fails_the_check_but_not_a_run_that_skips_it: [Agents],
-    a_dead_docker_proxy_is_a_problem_of_this_machine: [Docker],
+    a_dead_docker_proxy_is_a_problem_of_this_machine: [Docker, Variant],
     without_nomad_only_a_demonstration_runs: [Agents],
 }
 

@@ -13,8 +13,8 @@ use rehearse_nomad::spec::Arch;
 use super::Sandbox;
 
 crate::tests! {
-    agents_that_are_both_server_and_client_come_up_without_changes: [Docker],
-    servers_of_a_group_find_each_other_with_the_aws_command_and_use_the_files_of_their_image: [Docker],
+    agents_that_are_both_server_and_client_come_up_without_changes: [Docker, Variant],
+    servers_of_a_group_find_each_other_with_the_aws_command_and_use_the_files_of_their_image: [Docker, Variant],
     agents_that_would_not_find_each_other_on_aws_are_refused_with_the_reason: [Docker, Nightly],
 }
 

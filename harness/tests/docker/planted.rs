@@ -37,9 +37,9 @@ use Finder::{BringUp, Law, PatientLaw, Scenario, Soak};
 crate::tests! {
     every_defect_has_a_check: [],
     the_scenario_of_every_outage_has_a_defect_that_it_finds: [],
-    laws_find_their_defects: [Agents],
+    laws_find_their_defects: [Agents, Variant],
     a_patient_law_finds_its_defect: [Nightly, Agents], // waits for Nomad's timers
-    up_fails_with_the_defects_that_it_finds_itself: [Agents],
+    up_fails_with_the_defects_that_it_finds_itself: [Agents, Variant],
     a_scenario_finds_its_defect: [Nightly, Agents, Namespaces], // runs many scenarios
     a_scenario_of_an_outage_finds_a_defect: [Nightly, Agents, Namespaces], // runs long scenarios
 }

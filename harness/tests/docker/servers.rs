@@ -11,11 +11,11 @@ use super::Sandbox;
 use super::needs::find;
 
 crate::tests! {
-    all_commands_work_while_any_one_server_is_isolated: [Docker],
+    all_commands_work_while_any_one_server_is_isolated: [Docker, Variant],
     all_commands_work_while_any_one_server_is_isolated_on_nomad_itself: [Docker, Nomad, Nightly],
     all_commands_work_while_any_one_server_is_paused_on_nomad_itself: [Docker, Nomad, Nightly],
     all_commands_work_while_any_one_server_is_killed_on_nomad_itself: [Docker, Nomad, Nightly],
-    commands_that_need_no_leader_work_without_a_quorum: [Docker],
+    commands_that_need_no_leader_work_without_a_quorum: [Docker, Variant],
 }
 
 const SERVERS: [&str; 3] = ["server-1", "server-2", "server-3"];

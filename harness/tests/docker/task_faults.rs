@@ -14,7 +14,7 @@ use super::{Sandbox, containers};
 use crate::needs::find;
 
 crate::tests! {
-    a_restarted_task_stays_cut_off_in_a_closed_network_on_nomad_itself: [Docker, Nomad],
+    a_restarted_task_stays_cut_off_in_a_closed_network_on_nomad_itself: [Docker, Nomad, Variant],
     a_restarted_task_stays_cut_off_in_an_open_network_on_nomad_itself: [Docker, Nomad, Nightly],
 }
 

@@ -15,7 +15,7 @@ use rehearse_scenario::scenario;
 use rehearse_terraform::VariableInputs;
 
 crate::tests! {
-    ten_times_the_blocks_take_at_most_twelve_times_as_long: [Long],
+    ten_times_the_blocks_take_at_most_twelve_times_as_long: [Variant],
     fifty_thousand_blocks_take_linear_time_too: [Nightly],
     quadratic_time_is_found: [Long],
 }

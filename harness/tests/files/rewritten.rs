@@ -10,7 +10,7 @@ use crate::rewrite::Rewriter;
 
 crate::tests! {
     lint_finds_the_same_in_rewritten_scripts: [],
-    lint_finds_the_same_in_rewritten_scripts_without_a_fault: [Long],
+    lint_finds_the_same_in_rewritten_scripts_without_a_fault: [Variant],
     lint_finds_the_same_in_all_other_rewritten_fixtures: [Nightly],
     a_rewritten_task_needs_the_same_programs: [],
 }

@@ -13,7 +13,7 @@ crate::tests! {
     expressions_templates_and_functions_give_the_same_values_as_terraform: [Terraform],
     the_user_data_of_the_projects_cluster_is_the_same_as_terraforms: [Terraform],
     the_projects_terraform_is_formatted: [Terraform],
-    the_projects_terraform_is_valid_and_passes_its_tests: [Terraform, Providers],
+    the_projects_terraform_is_valid_and_passes_its_tests: [Terraform, Providers, Variant],
     a_difference_is_found_with_its_path: [],
 }
 

@@ -17,8 +17,12 @@ const MOTO: &str = "moto-5.1.12";
 const TERRAFORM: &str = "terraform-1.15.5-aws-6.46.0";
 /// What `ci/machines.sh` installs last.
 const MACHINES: &str = "terraform-tls-4.3.0-http-3.6.0";
-/// The image that `ci/postgres.sh` builds.
+/// The images that `ci/images.sh` builds.
+pub const NGINX: &str = "localhost/rehearse-test/nginx:1";
 pub const POSTGRES: &str = "localhost/rehearse-test/postgres:15";
+pub const PROMETHEUS: &str = "localhost/rehearse-test/prometheus:2";
+pub const REDIS: &str = "localhost/rehearse-test/redis:7";
+pub const SHOP: &str = "localhost/rehearse-test/shop:1";
 
 pub(super) async fn look_for(need: Need) -> Result<(), String> {
     match need {
@@ -41,8 +45,8 @@ pub(super) async fn look_for(need: Need) -> Result<(), String> {
         Need::Providers => providers().map(drop),
         Need::Machines => python_of_machines().map(drop),
         Need::Repositories => repositories().map(drop),
-        Need::Postgres => postgres().await,
-        Need::Long | Need::Nightly => Ok(()),
+        Need::Images => images().await,
+        Need::Long | Need::Variant | Need::Nightly => Ok(()),
     }
 }
 
@@ -88,11 +92,14 @@ async fn no_release_image() -> Result<(), String> {
     }
 }
 
-async fn postgres() -> Result<(), String> {
-    match engine().await?.image(POSTGRES).await {
-        Ok(Some(_)) => Ok(()),
-        _ => Err("there is no image with PostgreSQL (hint: ci/postgres.sh)".to_owned()),
+async fn images() -> Result<(), String> {
+    let engine = engine().await?;
+    for name in [NGINX, POSTGRES, PROMETHEUS, REDIS, SHOP] {
+        if !matches!(engine.image(name).await, Ok(Some(_))) {
+            return Err(format!("there is no image `{name}` (hint: ci/images.sh)"));
+        }
     }
+    Ok(())
 }
 
 async fn namespaces() -> Result<(), String> {

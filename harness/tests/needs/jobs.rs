@@ -5,12 +5,12 @@ use std::sync::LazyLock;
 
 use super::{Need, Test, read_list};
 
-pub struct Job {
-    pub name: &'static str,
-    pub provides: BTreeSet<Need>,
+struct Job {
+    name: &'static str,
+    provides: BTreeSet<Need>,
 }
 
-pub static ALL: LazyLock<Vec<Job>> = LazyLock::new(|| {
+static ALL: LazyLock<Vec<Job>> = LazyLock::new(|| {
     let lines = include_str!("../../../ci/test-jobs.txt").lines();
     lines
         .filter(|line| !line.starts_with('#'))
@@ -26,34 +26,32 @@ fn read_job(line: &'static str) -> Job {
     }
 }
 
-/// Returns the job that runs a test. One of the night does not count for a test of the gate.
-pub(super) fn of(test: &Test) -> Option<&'static str> {
-    let job = ALL
-        .iter()
-        .find(|job| test.needs.iter().all(|need| job.provides.contains(need)))?;
-    (job.provides.contains(&Need::Nightly) == test.needs.contains(&Need::Nightly))
-        .then_some(job.name)
-}
-
-/// Returns a test that fails if one of these belongs to no job.
-pub(super) fn check(tests: &[Test]) -> Test {
-    let without_job = tests.iter().filter(|test| of(test).is_none());
-    let lines: Vec<_> = without_job
-        .map(|test| format!("{}: {:?}", test.name, test.needs))
-        .collect();
-    Test::new("every_test_belongs_to_a_job", &[], move || {
-        assert!(
-            lines.is_empty(),
-            "no job of ci/test-jobs.txt has the needs of {lines:#?}"
+/// Returns the job that runs a test. A job outside of the gate runs only the tests that ask for that.
+pub(super) fn of(test: &Test) -> &'static str {
+    let runs_it = |job: &&Job| {
+        test.needs.iter().all(|need| job.provides.contains(need))
+            && [Need::Variant, Need::Nightly]
+                .iter()
+                .all(|need| job.provides.contains(need) == test.needs.contains(need))
+    };
+    let Some(job) = ALL.iter().find(runs_it) else {
+        panic!(
+            "no job of ci/test-jobs.txt has the needs of `{}`",
+            test.name
         );
-    })
+    };
+    job.name
 }
 
 /// Returns a test that fails if nextest cannot tell by its name that a test of the gate runs real Nomad.
 pub(super) fn check_names(tests: &[Test]) -> Test {
     const MARKS: &str = "nomad_itself|::record::";
     let mut unmarked = Vec::new();
-    for test in tests.iter().filter(|test| of(test) == Some("nomad")) {
+    let is_in_pool = |test: &&Test| !test.needs.contains(&Need::Nightly);
+    let on_nomad = tests
+        .iter()
+        .filter(|test| test.needs.contains(&Need::Nomad));
+    for test in on_nomad.filter(is_in_pool) {
         // Those of `cli` use only the command.
         let is_marked = MARKS.split('|').any(|mark| test.name.contains(mark));
         if !is_marked && !test.name.starts_with("cli::") {

@@ -9,8 +9,9 @@
 #![allow(dead_code, reason = "each test program uses only a part")]
 
 pub mod find;
-pub mod jobs;
+mod jobs;
 
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
 
@@ -57,16 +58,18 @@ pub enum Need {
     Machines,
     /// An image of Debian, its mirror, and a signed repository with Nomad.
     Repositories,
-    /// An image with Debian's PostgreSQL.
-    Postgres,
+    /// Images with real programs: nginx, PostgreSQL, Redis and Prometheus.
+    Images,
     /// More time than a plain `cargo test` should take, or a tool that it must not need.
     Long,
+    /// The time for a variant of what another test shows. The gate has that time only if the product has changed.
+    Variant,
     /// Much time, or an optimised build. `all` does not include it.
     Nightly,
 }
 
 impl Need {
-    const ALL: [Self; 20] = [
+    const ALL: [Self; 21] = [
         Self::Agents,
         Self::Docker,
         Self::Routes,
@@ -84,8 +87,9 @@ impl Need {
         Self::Providers,
         Self::Machines,
         Self::Repositories,
-        Self::Postgres,
+        Self::Images,
         Self::Long,
+        Self::Variant,
         Self::Nightly,
     ];
 
@@ -115,6 +119,9 @@ impl Need {
             Self::Long => {
                 Some("they take longer (hint: ci/test.sh, or REHEARSE_REQUIRE=long)".to_owned())
             }
+            Self::Variant => {
+                Some("they are variants of others (hint: ci/test.sh variants)".to_owned())
+            }
             Self::Nightly => Some("they are slow (hint: ci/nightly.sh)".to_owned()),
             _ => self.missing(),
         }
@@ -140,7 +147,7 @@ fn read_list(list: &str) -> Result<BTreeSet<Need>, String> {
             needs.extend(meant)
         }
     }
-    if needs.contains(&Need::Nightly) {
+    if needs.contains(&Need::Variant) || needs.contains(&Need::Nightly) {
         needs.insert(Need::Long);
     }
     Ok(needs)
@@ -167,6 +174,15 @@ impl<F: FnOnce() -> R + Send + 'static, R: Future<Output = ()>> Body<(R,)> for F
     fn run(self) {
         block_on(self());
     }
+}
+
+thread_local! {
+    static CURRENT_TEST: RefCell<String> = const { RefCell::new(String::new()) };
+}
+
+/// Returns the name of the test that this thread runs.
+pub fn current_test() -> String {
+    CURRENT_TEST.with_borrow(String::clone)
 }
 
 /// A test with its needs.
@@ -200,6 +216,7 @@ impl Test {
                 return Err(format!("this test needs `{}`: {why}", need.word()).into());
             }
         }
+        CURRENT_TEST.set(self.name);
         (self.body)();
         Ok(())
     }
@@ -233,10 +250,9 @@ pub fn run_with(mut args: Arguments, tests: impl IntoIterator<Item = Vec<Test>>)
     let mut skipped = BTreeMap::<_, usize>::new();
     let mut trials = Vec::new();
     let mut tests: Vec<Test> = tests.into_iter().flatten().collect();
-    tests.push(jobs::check(&tests));
     tests.push(jobs::check_names(&tests));
     if let Ok(wanted) = std::env::var("REHEARSE_TEST_JOB") {
-        tests.retain(|test| wanted.split(',').any(|job| jobs::of(test) == Some(job)));
+        tests.retain(|test| wanted.split(',').any(|job| jobs::of(test) == job));
     }
     for test in tests {
         let needs = test.needs.clone();

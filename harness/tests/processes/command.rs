@@ -9,11 +9,11 @@ use super::Sandbox;
 crate::tests! {
     commands_find_the_cluster_by_its_name: [Agents],
     a_killed_leader_is_replaced_and_tasks_end_with_their_client: [Agents],
-    scenarios_that_need_more_than_processes_are_skipped_with_a_reason: [Agents],
+    scenarios_that_need_more_than_processes_are_skipped_with_a_reason: [Agents, Variant],
     processes_do_not_replace_a_docker_engine_that_the_user_named: [Agents],
     without_docker_only_a_demonstration_runs_on_the_host: [Agents, Namespaces],
     a_scenario_with_an_error_is_refused_and_not_shrunk: [Agents],
-    a_terminal_keeps_only_the_faults_of_a_run_unless_it_is_verbose: [Agents],
+    a_terminal_keeps_only_the_faults_of_a_run_unless_it_is_verbose: [Agents, Variant],
     a_terminal_shows_the_limits_and_three_other_measurements: [Agents],
     errors_show_the_line_of_each_kind_of_file_but_no_secret: [Agents],
     files_in_another_encoding_are_refused_with_the_reason: [Agents],

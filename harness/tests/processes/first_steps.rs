@@ -12,7 +12,7 @@ crate::tests! {
     job_check_prints_no_advisories: [],
     a_shell_with_the_variables_of_a_cluster_is_told_when_they_are_outdated: [Agents],
     up_on_nomad_itself_names_the_web_ui: [Agents, Nomad],
-    the_tour_leaves_the_default_cluster_alone: [Agents],
+    the_tour_leaves_the_default_cluster_alone: [Agents, Variant],
 }
 
 const LOSES_REQUESTS: &str = r#"scenario "loses" {

@@ -13,7 +13,7 @@ use super::{COMMAND_MAX, Sandbox, TICK};
 
 crate::tests! {
     runs_whose_reports_were_lost_with_a_node_are_repeated: [Nightly],
-    a_soak_that_failed_on_a_fleet_can_be_made_small: [Agents],
+    a_soak_that_failed_on_a_fleet_can_be_made_small: [Agents, Variant],
     workers_need_a_mark_that_the_token_can_see: [Agents],
     the_dry_run_prints_no_secret: [],
     a_worker_runs_beside_a_nomad_client_that_listens_on_all_addresses: [Agents, Namespaces],

@@ -10,7 +10,7 @@ use super::needs::{MUST_PASS, find};
 
 crate::tests! {
     a_zone_with_most_servers_fails_and_a_single_zone_proves_nothing: [Agents],
-    two_servers_fail_the_failover_but_no_job: [Agents],
+    two_servers_fail_the_failover_but_no_job: [Agents, Variant],
     a_live_cluster_with_one_server_fails_the_failover_without_a_step: [Agents],
     agents_are_picked_by_their_datacenter_pool_and_class: [Agents],
     too_few_zones_and_servers_fail_on_nomad_itself: [Nightly, Agents, Versions],

@@ -1,6 +1,8 @@
 //! Clusters without containers (`--target process`).
 
 mod command;
+#[path = "../evidence/mod.rs"]
+mod evidence;
 mod faults;
 mod first_steps;
 mod fleet;
@@ -27,6 +29,8 @@ use rehearse_cluster::cluster::BuilderInternals as _;
 use rehearse_cluster::engine::EngineKind;
 use rehearse_nomad::environment::Environment;
 use rehearse_nomad::poll::{PollOutcome, eventually};
+
+use self::evidence::TestFolder;
 
 /// Time limit for a command on a slow machine.
 const COMMAND_MAX: Duration = Duration::from_secs(120);
@@ -61,7 +65,7 @@ fn main() {
 
 /// Temporary folders for one test.
 struct Sandbox {
-    folder: tempfile::TempDir,
+    folder: TestFolder,
     /// Network interfaces and control groups that existed before the test.
     others: Vec<PathBuf>,
 }
@@ -117,9 +121,8 @@ fn without_cluster(in_kernel: Vec<PathBuf>) -> Vec<PathBuf> {
 
 impl Sandbox {
     fn new() -> Self {
-        let folder = tempfile::tempdir().expect("there is a place for temporary files");
         Self {
-            folder,
+            folder: TestFolder::new(),
             others: in_kernel(),
         }
     }
@@ -228,19 +231,5 @@ impl Sandbox {
         };
         let gone = eventually(SOON, TICK, "nothing is left", look).await;
         gone.unwrap();
-    }
-}
-
-/// Removes the clusters of a failed test.
-impl Drop for Sandbox {
-    fn drop(&mut self) {
-        if !std::thread::panicking() {
-            return;
-        }
-        for cluster in self.clusters() {
-            let mut down = std::process::Command::new(env!("CARGO_BIN_EXE_rehearse"));
-            down.env("XDG_STATE_HOME", self.folder.path());
-            drop(down.arg("down").arg(cluster.file_name()).status());
-        }
     }
 }

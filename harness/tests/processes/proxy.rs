@@ -15,7 +15,7 @@ use tokio::process::{Child, Command};
 use super::{SOON, Sandbox, TICK};
 
 crate::tests! {
-    requests_go_to_the_leader_and_its_streams_end_when_it_is_paused: [Agents],
+    requests_go_to_the_leader_and_its_streams_end_when_it_is_paused: [Agents, Variant],
     a_command_gets_the_signal_and_can_use_the_proxy_until_it_ends: [Agents],
     the_proxy_accepts_again_after_it_has_run_out_of_file_descriptors: [Agents],
 }

@@ -11,7 +11,7 @@ use super::needs::{self, find};
 use super::{SOON, Sandbox, TICK};
 
 crate::tests! {
-    each_kind_of_result_is_the_same_in_every_command_and_format: [Agents, Long],
+    each_kind_of_result_is_the_same_in_every_command_and_format: [Agents, Long, Variant],
     each_kind_of_result_is_the_same_on_nomad_itself: [Agents, Namespaces, Nomad, Nightly],
     a_skip_counts_if_the_scenario_was_named_and_that_is_not_accepted: [Agents],
     a_command_locks_its_reports_and_is_an_error_in_junit_until_it_ends: [Agents],

@@ -8,10 +8,10 @@ use crate::Sandbox;
 use crate::needs::find;
 
 crate::tests! {
-    only_the_new_version_is_judged_by_how_it_stops: [Agents],
+    only_the_new_version_is_judged_by_how_it_stops: [Agents, Variant],
     on_nomad_itself_only_the_new_version_is_judged_by_how_it_stops: [Docker, Nomad, Nightly],
     each_changed_job_gets_the_runs_that_its_change_needs: [Agents],
-    a_check_that_keeps_failing_is_named_before_its_deadline: [Agents],
+    a_check_that_keeps_failing_is_named_before_its_deadline: [Agents, Variant],
     nomad_itself_runs_poststop_tasks_and_dispatches_only_in_a_closed_network: [Docker, Nomad, Nightly],
 }
 

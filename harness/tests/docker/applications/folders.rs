@@ -6,13 +6,13 @@ use crate::Sandbox;
 use crate::needs::find;
 
 crate::tests! {
-    each_job_gets_its_own_answer: [Agents],
+    each_job_gets_its_own_answer: [Agents, Variant],
     a_pull_request_rolls_out_only_what_it_changes: [Agents, Nightly],
     a_drain_does_not_hide_that_all_instances_are_on_one_node: [Agents, Nightly],
     a_named_scenario_asks_more_of_one_instance: [Agents, Nightly],
     a_program_that_opens_another_port_first_passes: [Docker, Nightly],
     the_check_of_files_knows_what_a_run_knows: [],
-    nomad_itself_gets_consul_if_a_job_needs_it_unless_the_mock_is_chosen: [Docker, Nomad, Consul],
+    nomad_itself_gets_consul_if_a_job_needs_it_unless_the_mock_is_chosen: [Docker, Nomad, Consul, Variant],
 }
 
 const SMALL: [&str; 3] = ["--job=jobs", "--servers=1", "--clients=2"];

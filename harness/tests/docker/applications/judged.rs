@@ -71,10 +71,12 @@ pub(crate) fn tests() -> Vec<Test> {
         tests.push(Test::new(&name, &[], move || {
             comments_and_other_names_change_no_finding(case)
         }));
-        let mut needs = vec![Need::Docker, Need::Nomad];
-        if case.name != LIVE {
-            needs.push(Need::Nightly);
-        }
+        let when = if case.name == LIVE {
+            Need::Variant
+        } else {
+            Need::Nightly
+        };
+        let needs = [Need::Docker, Need::Nomad, when];
         let name = format!("applications::record::{}", case.name);
         tests.push(Test::new(&name, &needs, move || record(case)));
     }

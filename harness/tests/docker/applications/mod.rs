@@ -23,19 +23,19 @@ use super::Sandbox;
 
 crate::tests! {
     real_requests_and_the_users_check_decide: [Agents],
-    a_well_made_job_survives_the_loss_of_a_client: [Agents],
-    a_stand_in_is_rolled_out_and_shows_nothing_about_the_program: [Agents],
-    requests_follow_the_service_of_the_new_version: [Agents],
+    a_well_made_job_survives_the_loss_of_a_client: [Agents, Variant],
+    a_stand_in_is_rolled_out_and_shows_nothing_about_the_program: [Agents, Variant],
+    requests_follow_the_service_of_the_new_version: [Agents, Variant],
     a_scenario_runs_commands_only_if_that_is_allowed: [Agents],
     a_refused_registry_password_is_an_error: [Docker],
-    a_check_finds_the_services_that_an_earlier_run_has_started: [Agents],
-    only_health_checks_are_refused_on_request_and_not_by_strict: [Agents],
+    a_check_finds_the_services_that_an_earlier_run_has_started: [Agents, Variant],
+    only_health_checks_are_refused_on_request_and_not_by_strict: [Agents, Variant],
     app_tests_a_folder_and_stops_at_a_mistake: [Agents, Nightly],
     app_rolls_out_a_new_version_wherever_it_is_aimed: [Agents, Nightly],
     a_made_up_value_excuses_only_the_mistake_that_it_causes: [Agents],
     an_image_that_the_registry_lacks_is_a_mistake: [Docker],
     nomad_judges_the_users_policy: [Docker, Nomad, Nightly],
-    a_private_image_is_no_mistake_and_its_reason_is_printed_once: [Docker],
+    a_private_image_is_no_mistake_and_its_reason_is_printed_once: [Docker, Variant],
     an_image_for_another_architecture_is_a_mistake_only_if_one_was_named: [Docker, Nightly],
 }
 

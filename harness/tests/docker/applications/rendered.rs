@@ -8,7 +8,7 @@ use crate::Sandbox;
 use crate::needs::find;
 
 crate::tests! {
-    nomad_itself_gives_each_version_the_artifact_of_its_tree: [Docker, Nomad],
+    nomad_itself_gives_each_version_the_artifact_of_its_tree: [Docker, Nomad, Variant],
     processes_of_nomad_itself_leave_out_an_artifact_that_they_cannot_get: [Nomad, Nightly],
 }
 

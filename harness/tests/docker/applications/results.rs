@@ -8,13 +8,13 @@ use crate::needs::find;
 
 crate::tests! {
     only_a_job_whose_programs_have_run_passes: [Agents],
-    an_old_defect_counts_until_it_is_accepted: [Agents],
-    an_accepted_job_fails_only_if_it_gets_less_far: [Agents],
+    an_old_defect_counts_until_it_is_accepted: [Agents, Variant],
+    an_accepted_job_fails_only_if_it_gets_less_far: [Agents, Variant],
     a_rejected_file_gets_its_result_without_a_cluster: [],
     only_a_substitute_that_the_old_version_lacked_excuses_a_change: [Agents],
     stand_ins_alone_are_only_started: [Agents],
     only_a_new_entry_accepts_that_a_job_no_longer_starts: [Agents],
-    many_jobs_are_tested_in_batches: [Agents],
+    many_jobs_are_tested_in_batches: [Agents, Variant],
     an_old_version_that_crashes_after_its_check_does_not_fail_its_fix: [Agents, Nightly],
     a_distant_deadline_does_not_hold_up_the_other_jobs: [Agents, Nightly],
     processes_are_refused_if_the_network_must_be_closed: [Agents],

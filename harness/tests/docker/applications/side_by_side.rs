@@ -8,8 +8,8 @@ use super::mistakes::SPREAD;
 use crate::Sandbox;
 
 crate::tests! {
-    scenarios_share_the_machine_by_default_and_repetitions_do_not: [Agents],
-    further_clusters_start_the_jobs_again_and_find_their_mistakes: [Agents],
+    scenarios_share_the_machine_by_default_and_repetitions_do_not: [Agents, Variant],
+    further_clusters_start_the_jobs_again_and_find_their_mistakes: [Agents, Variant],
 }
 
 /// Runs a command with the default number of clusters. Returns its exit code, its output, and its reports.

@@ -7,7 +7,7 @@ use crate::Sandbox;
 use crate::needs::find;
 
 crate::tests! {
-    nomad_itself_judges_a_config_without_its_image: [Docker, Nomad],
+    nomad_itself_judges_a_config_without_its_image: [Docker, Nomad, Variant],
     nomad_itself_judges_the_keys_that_a_stand_in_replaces: [Docker, Nomad, Nightly],
     on_nomad_itself_a_stand_in_responds_in_each_kind_of_network: [Docker, Nomad, Nightly],
 }

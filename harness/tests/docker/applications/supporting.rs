@@ -8,11 +8,11 @@ use crate::Sandbox;
 use crate::needs::find;
 
 crate::tests! {
-    both_versions_reach_the_supporting_job_that_a_change_adds: [Docker],
+    both_versions_reach_the_supporting_job_that_a_change_adds: [Docker, Variant],
     a_wrong_supporting_job_is_refused_before_any_cluster_starts: [],
     no_fault_or_system_job_reaches_the_client_of_a_supporting_job: [Docker, Nightly],
     a_supporting_job_that_fails_is_not_blamed_on_the_others: [Docker, Nightly],
-    a_program_that_needs_postgresql_is_rolled_out_on_nomad_itself: [Docker, Nomad, Postgres, Nightly],
+    a_program_that_needs_postgresql_is_rolled_out_on_nomad_itself: [Docker, Nomad, Images, Nightly],
 }
 
 const CLOSED: [&str; 3] = ["--engine=simulator", "--time-scale=5", "--var=requests=10"];

@@ -15,13 +15,13 @@ use crate::{COMMAND_MAX, Sandbox, containers};
 
 crate::tests! {
     tasks_of_a_closed_cluster_reach_only_the_allowed_host: [Docker, Routes, Namespaces],
-    the_closed_network_excuses_only_a_task_that_it_has_blocked: [Docker],
+    the_closed_network_excuses_only_a_task_that_it_has_blocked: [Docker, Variant],
     tasks_on_the_users_own_machines_are_kept_inside_too: [Docker, Routes, Namespaces, Nightly],
     only_an_open_cluster_lets_tasks_out_by_ipv6: [Docker, Routes, Namespaces, Nightly],
-    nomad_itself_gets_an_artifact_from_a_host_that_its_task_cannot_reach: [Docker, Routes, Namespaces, Nomad],
-    nomad_itself_keeps_a_yearly_job_inside_by_default: [Docker, Routes, Namespaces, Nomad],
+    nomad_itself_gets_an_artifact_from_a_host_that_its_task_cannot_reach: [Docker, Routes, Namespaces, Nomad, Variant],
+    nomad_itself_keeps_a_yearly_job_inside_by_default: [Docker, Routes, Namespaces, Nomad, Variant],
     plain_jobs_work_on_a_kept_cluster_of_nomad_itself_and_stay_inside: [Docker, Routes, Namespaces, Nomad],
-    a_scenario_names_the_closed_network_that_has_blocked_its_job: [Docker, Routes, Namespaces],
+    a_scenario_names_the_closed_network_that_has_blocked_its_job: [Docker, Routes, Namespaces, Variant],
     any_user_may_change_a_copy_or_a_substitute_but_not_the_original: [Docker],
 }
 

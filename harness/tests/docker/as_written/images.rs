@@ -6,11 +6,11 @@ use super::{Edit, IMAGE, MAIN, SERVER, SIMULATED, configuration, up};
 use crate::{Sandbox, recordings};
 
 crate::tests! {
-    a_failure_is_certain_only_on_a_known_image_or_on_any: [Long],
+    a_failure_is_certain_only_on_a_known_image_or_on_any: [Variant],
     a_broken_part_that_the_agents_do_not_need_is_only_a_doubt: [],
     a_machine_with_only_an_unknown_image_asks_for_its_template: [],
     a_missing_module_or_an_agent_of_ansible_is_a_doubt: [],
-    an_unknown_image_is_only_named_but_a_part_that_fails_leaves_no_cluster: [Docker],
+    an_unknown_image_is_only_named_but_a_part_that_fails_leaves_no_cluster: [Docker, Variant],
     of_two_templates_the_named_one_runs: [Docker, Nightly],
     nothing_is_said_about_a_configuration_that_is_made_up: [Docker, Nightly],
     nomad_is_not_taken_from_an_unknown_image: [Docker, Nightly],

@@ -4,7 +4,7 @@ use super::{CLIENT, Edit, SERVER, SIMULATED, START, nomad, start_consul, up};
 use crate::{Sandbox, containers};
 
 crate::tests! {
-    a_container_gets_the_users_files_whatever_the_data_directory_is: [Docker],
+    a_container_gets_the_users_files_whatever_the_data_directory_is: [Docker, Variant],
     a_job_reads_a_key_from_our_consul_and_from_the_users_on_nomad_itself: [Docker, Nomad, Consul, Nightly],
 }
 

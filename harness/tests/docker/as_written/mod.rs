@@ -23,17 +23,17 @@ use self::copies::{
 use super::{Sandbox, needs};
 
 crate::tests! {
-    an_inventory_has_the_files_version_and_values: [Docker],
+    an_inventory_has_the_files_version_and_values: [Docker, Variant],
     the_files_version_runs_unless_another_one_is_named: [Docker, Nightly],
     a_boot_that_is_not_known_to_work_gives_no_cluster_and_names_the_twin: [Docker],
     harmless_firewalls_and_late_changes_are_listed_as_not_tested: [Docker, Nightly],
-    an_api_that_only_its_machine_can_reach_is_judged_by_the_logs: [Docker],
-    agents_cannot_leave_their_network_even_after_a_restart: [Docker],
+    an_api_that_only_its_machine_can_reach_is_judged_by_the_logs: [Docker, Variant],
+    agents_cannot_leave_their_network_even_after_a_restart: [Docker, Variant],
     only_a_cluster_that_joins_by_its_own_means_is_called_ready: [Docker, Nightly],
     the_machines_system_chooses_awk: [Docker, Nightly],
-    of_two_separate_clusters_one_is_started_and_the_other_is_named: [Docker],
+    of_two_separate_clusters_one_is_started_and_the_other_is_named: [Docker, Variant],
     consul_runs_unasked_with_servers_on_other_machines: [Docker, Nomad, Consul, Nightly],
-    nomad_itself_runs_with_the_users_certificates_and_refuses_foreign_ones: [Docker, Nomad],
+    nomad_itself_runs_with_the_users_certificates_and_refuses_foreign_ones: [Docker, Nomad, Variant],
     nomad_itself_finds_its_servers_through_the_simulated_ec2: [Docker, Nomad],
     nomad_itself_joins_through_the_users_consul_only_if_that_works: [Docker, Nomad, Consul, Nightly],
     nomad_itself_is_not_ready_beside_a_consul_that_refuses_it_or_has_its_acls_off: [Docker, Nomad, Consul, Nightly],

@@ -6,8 +6,8 @@ use super::{CLIENT, DATA, Edit, MAIN, SERVER, SIMULATED, configuration};
 use crate::Sandbox;
 
 crate::tests! {
-    scenarios_run_on_the_configuration_and_leave_nothing: [Docker],
-    a_run_has_the_verdict_of_the_boot: [Docker],
+    scenarios_run_on_the_configuration_and_leave_nothing: [Docker, Variant],
+    a_run_has_the_verdict_of_the_boot: [Docker, Variant],
     a_scenario_that_the_boot_cannot_serve_names_the_twin: [Docker, Nightly],
 }
 

@@ -23,11 +23,10 @@ use super::Sandbox;
 
 crate::tests! {
     no_document_with_commands_is_forgotten: [],
-    the_readme_is_right: [Docker, Nightly],
     nomad_101_is_right: [Docker, Nomad, Nightly],
     scenarios_reports_and_the_rest_are_right: [Docker, Nightly],
     the_aws_pages_are_right: [Docker, Nightly],
-    the_readme_is_right_on_nomad_itself: [Docker, Nomad],
+    the_readme_is_right_on_nomad_itself: [Docker, Nomad, Images, Nightly],
     nomad_101_is_right_on_nomad_itself: [Docker, Nomad, Nightly],
     scenarios_and_reports_are_right_on_nomad_itself: [Docker, Nomad, Nightly],
     the_aws_pages_are_right_on_nomad_itself: [Docker, Nomad, Nightly],
@@ -173,6 +172,7 @@ impl Terminal {
             std::fs::set_permissions(path, mode).expect("a file of ours");
         };
         script("cargo", CARGO);
+        script("prepare", include_str!("prepare.sh"));
         script("xdg-open", "#!/bin/sh\nexit 0\n");
         let program = env!("CARGO_BIN_EXE_rehearse");
         std::os::unix::fs::symlink(program, programs.join("rehearse")).expect("a link");
@@ -286,10 +286,6 @@ async fn session(number: usize, agents: Agents) {
     );
     assert!(results.run > 0);
     assert!(results.wrong.is_empty(), "\n{}", results.wrong.join("\n"));
-}
-
-async fn the_readme_is_right() {
-    session(0, Agents::Simulated { time_scale: 1 }).await;
 }
 
 async fn nomad_101_is_right() {

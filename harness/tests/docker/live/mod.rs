@@ -15,7 +15,7 @@ use self::machines::{Machines, TASK_PORTS, in_repository};
 use crate::needs::find;
 
 crate::tests! {
-    our_terraform_gives_the_same_results_here_and_live_on_nomad_itself: [Nomad, Docker, Namespaces, Machines],
+    our_terraform_gives_the_same_results_here_and_live_on_nomad_itself: [Nomad, Docker, Namespaces, Machines, Variant],
     a_private_cluster_is_tested_and_healed_through_ssh_on_nomad_itself: [Nomad, Docker, Namespaces, Machines, Nightly],
     an_address_is_enough_and_the_users_job_comes_back_on_nomad_itself: [Nomad, Docker, Namespaces, Machines, Nightly],
     every_offered_scenario_passes_with_our_terraform_on_nomad_itself: [Nomad, Docker, Namespaces, Machines, Nightly],

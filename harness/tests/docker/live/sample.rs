@@ -15,8 +15,8 @@ use super::machines::in_repository;
 use crate::needs::find;
 
 crate::tests! {
-    the_script_answers_and_stops_like_the_program: [Machines],
-    the_script_fails_on_request_like_the_program: [Machines],
+    the_script_answers_and_stops_like_the_program: [Machines, Variant],
+    the_script_fails_on_request_like_the_program: [Machines, Variant],
 }
 
 /// Returns the program and the script.

@@ -6,7 +6,7 @@ use super::team::{FAULTS, SECRET, job, until};
 use super::{AWS, guard};
 
 crate::tests! {
-    other_peoples_work_is_left_as_it_was_on_nomad_itself: [Nomad, Docker, Namespaces, Machines],
+    other_peoples_work_is_left_as_it_was_on_nomad_itself: [Nomad, Docker, Namespaces, Machines, Variant],
     the_machines_own_settings_are_respected_on_nomad_itself: [Nomad, Docker, Namespaces, Machines, Nightly],
     a_run_without_names_stops_no_allocation_of_others_on_nomad_itself: [Nomad, Docker, Namespaces, Machines, Nightly],
 }

@@ -12,16 +12,16 @@ use super::needs::find;
 use super::{Sandbox, containers};
 
 crate::tests! {
-    tasks_in_containers_outlive_an_agent_of_nomad_itself: [Docker, Nomad],
+    tasks_in_containers_outlive_an_agent_of_nomad_itself: [Docker, Nomad, Variant],
     plain_processes_outlive_an_agent_of_nomad_itself: [Agents, Nomad],
     tasks_outlive_a_server_of_nomad_itself_that_is_also_a_client: [Nightly, Docker, Nomad],
-    the_words_for_bug_reports_work_on_nomad_itself: [Docker, Nomad],
+    the_words_for_bug_reports_work_on_nomad_itself: [Docker, Nomad, Variant],
     a_kept_cluster_gets_one_more_client: [Agents],
     acls_in_the_wrong_order_fail: [Nightly, Docker, Nomad],
     tls_in_the_wrong_order_fails: [Nightly, Docker, Nomad],
     an_authority_in_the_wrong_order_fails: [Nightly, Docker, Nomad],
-    a_setting_counts_only_if_nomad_itself_has_it: [Docker, Nomad],
-    settings_outlive_an_upgrade_of_nomad_itself_and_its_way_back: [Agents, Nomad],
+    a_setting_counts_only_if_nomad_itself_has_it: [Docker, Nomad, Variant],
+    settings_outlive_an_upgrade_of_nomad_itself_and_its_way_back: [Agents, Nomad, Variant],
     an_upgrade_of_nomad_itself_without_the_given_job_is_inconclusive: [Nightly, Docker, Nomad],
     removing_all_old_servers_at_once_fails: [Nightly, Docker, Nomad],
     going_back_from_1_7_7_to_1_6_3_fails: [Nightly, Docker, Versions],

@@ -8,8 +8,8 @@ use super::{HERE, nomad, run};
 use crate::Sandbox;
 
 crate::tests! {
-    steps_store_what_the_commands_of_nomad_itself_store: [Agents, Nomad],
-    nomad_itself_gets_the_file_of_a_users_job_unless_it_is_too_large: [Agents, Nomad],
+    steps_store_what_the_commands_of_nomad_itself_store: [Agents, Nomad, Variant],
+    nomad_itself_gets_the_file_of_a_users_job_unless_it_is_too_large: [Agents, Nomad, Variant],
 }
 
 /// A step, its command, and the paths of the API that show its effect.
