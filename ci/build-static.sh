@@ -94,7 +94,7 @@ replace-with = "vendored"
 [source.vendored]
 directory = "/build/vendor"
 END
-  in_image=(docker run --rm --interactive "${platform[@]}" ${STARTED_WHEN_IDLE:+--cpu-shares=2} --network none --user "$(id -u):$(id -g)"
+  in_image=(docker run --rm --interactive "${platform[@]}" --network none --user "$(id -u):$(id -g)"
     -v "$PWD:/build/src:ro" -v "$vendor:/build/vendor:ro" -v "$PWD/$work:/build/out"
     -w /build/src -e CARGO_TARGET_DIR=/build/out -e CARGO_HOME=/build/out/home)
   local setting

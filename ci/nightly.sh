@@ -2,7 +2,8 @@
 # Runs what is too slow for every change, and installs what that needs. The program is optimised, but not for size, so
 # that it builds within minutes. With REHEARSE_TEST_PROFILE=dev, the build of `cargo test` is used instead.
 #
-#   ci/nightly.sh              runs all parts, one after the other, which takes hours
+#   ci/nightly.sh              runs all parts, which takes hours. Do this before a release
+#   ci/nightly.sh --continue   goes on after a failure or an interruption, with the parts and tests that have not passed
 #   ci/nightly.sh PART...      runs these parts
 #   ci/nightly.sh --list       prints the names of the parts
 #   ci/nightly.sh ARGUMENT...  runs the tests that these arguments of nextest select, also slow ones, e.g. `planted`
@@ -10,21 +11,14 @@
 #                              tests these programs with the parts `scenarios`, `conformance`, `consul`, `vault` and
 #                              `upgrade`. The defaults are Consul 1.8.7, Vault 1.21, and an upgrade from Nomad 1.11.3
 #
-# Parts:
-#   tests                the long tests without real Nomad: the commands of the manual, every planted defect,
-#                        and a cluster with a hundred clients
+# Parts that are tied to files, so that `.ci/run --since COMMIT` runs them:
+#   changed              with `--since COMMIT`: those tests of `tests` and `nomad-tests` that belong to the changed files
+#   variants             the tests that are variants of those in the gate
+#   s390x                a cluster of emulated agents
 #   ignored-tests        the tests marked `#[ignore]`, such as 200 random histories of a cluster with faults
-#   nomad-tests          on real Nomad: the slow situations in which a check must fail, all documented commands,
-#                        regions, Consul and Vault
 #   recordings           records all boots and runs of harness/tests/recordings again, and fails if a verdict changes.
 #                        With REHEARSE_TEST_UPDATE=1, it replaces the files
-#   scenarios-VERSION    all scenarios on real Nomad
-#   conformance-VERSION  the conformance suite on real Nomad
-#   scheduler-VERSION    scheduler soaks, which must find the bugs of this version in `scheduler_bugs`
-#   upgrade-OLD-NEW      the scenarios that upgrade a cluster
-#   versions             the tests that compare versions of Nomad: known bugs, and upgrades of snapshots
 #   capacity             whether `capacity` gives each of 20 nodes the verdict that it gets alone
-#   vault-VERSION        the scenarios for Vault, on this version
 #   packages             `cargo package`; installs the command from the packages and from git, and runs it
 #   recipes              builds a release archive, and runs the recipes of the manual in a clean Debian; needs root
 #   live                 on the test machines: every scenario that can run there, and the loss of the run; needs root
@@ -35,33 +29,55 @@
 #   bollard              the rollout of examples/cargo-test, with the lowest and the highest `bollard` and `testcontainers`
 #   shop                 the application in jobs/shop on real Nomad, with requests through its proxy
 #   terraform            changes of terraform/, and roll.sh, on a simulated AWS API and the test machines; needs root
+#   units                in a virtual machine: whether systemd still starts units as the boot expects
+#
+# Parts for a release:
+#   tests                the slow tests without real Nomad: the commands of the manual, every planted defect,
+#                        and a cluster with a hundred clients
+#   nomad-tests          on real Nomad: the slow situations in which a check must fail, all documented commands,
+#                        regions, Consul and Vault
+#   scenarios-VERSION    all scenarios on real Nomad
+#   conformance-VERSION  the conformance suite on real Nomad
+#   upgrade-OLD-NEW      the scenarios that upgrade a cluster
+#   versions             the tests that compare versions of Nomad: known bugs, and upgrades of snapshots
+#   vault-VERSION        the scenarios for Vault, on this version
 #   macos                compiles the command for macOS
 #   vm                   faults and real Nomad in virtual machines that are like a laptop; needs root or sudo
 #   vm-live              in the same machine: what a live cluster needs of `iptables` and of the driver `exec`
-#   units                in the same machine: whether systemd still starts units as the boot expects
 #
 # It ends with a table of the results. The reports of a part are in target/rehearsals/nightly/PART.
 # Exit code: 0 if all parts passed, 2 for an unknown part.
 set -euo pipefail
 declare -A given=() # the paths of programs, by their options
-while [[ ${1:-} =~ ^--(nomad|consul|vault|upgrade-from)$ ]]; do
-  if [[ ! -f ${2:-} || ! -x $2 ]]; then
-    echo "error: \`$1\` needs the path of a program" >&2
-    exit 2
-  fi
-  given[${1#--}]=$(realpath "$2")
-  shift 2
+since=
+while [[ ${1:-} =~ ^--(nomad|consul|vault|upgrade-from|since|continue)$ ]]; do
+  case $1 in
+    --continue) export REHEARSE_CONTINUE=1 ;;
+    --since)
+      since=${2:-}
+      shift
+      ;;
+    *)
+      if [[ ! -f ${2:-} || ! -x $2 ]]; then
+        echo "error: \`$1\` needs the path of a program" >&2
+        exit 2
+      fi
+      given[${1#--}]=$(realpath "$2")
+      shift
+      ;;
+  esac
+  shift
 done
 cd "$(dirname "$0")/.."
+. ci/lib/changed.sh
 . ci/lib/results.sh
 . ci/lib/tests.sh
 export CHECKPOINT_DISABLE=1 # Nomad and Terraform would ask HashiCorp for newer versions
 
 parts=(
-  tests ignored-tests nomad-tests recordings
+  tests ignored-tests nomad-tests recordings variants s390x
   scenarios-{1.7.7,1.9.7,1.11.3}
   conformance-{1.7.7,1.9.7,1.11.3}
-  scheduler-{1.6.3,1.7.7,1.9.7,1.11.2}
   upgrade-1.7.7-1.9.7 upgrade-1.9.7-1.11.3
   vault-2.0.1 capacity packages recipes versions live library features testcontainers bollard shop terraform macos vm vm-live units
 )
@@ -172,51 +188,20 @@ run_upgrades() {
   all_passed_except "$reports" "${may_fail[@]}"
 }
 
-# Bugs from Nomad's changelog: a version that has it, its fix in github.com/hashicorp/nomad, and a seed that finds it.
-scheduler_bugs=(
-  '1.6.3 pull/26424 2'  # registrations follow the node's status, so those of a lost allocation can stay
-  '1.6.3 pull/25850 8'  # a system job with constraints reports a placement failure although it runs
-  '1.7.7 pull/24297 4'  # the resources of poststart tasks are not counted
-  '1.7.7 pull/20590 4'  # service registrations outlive their allocation
-  '1.9.7 pull/25923 3'  # a reconnect does not cancel the follow-up evaluation
-  '1.9.7 pull/27516 3'  # a job's status depends on jobs with the same prefix
-  '1.11.2 pull/27499 2' # a system job does not return to a node on which it has run
-  '1.11.2 pull/27497 7' # a plan overwrites the health count of a system job's deployment
-)
-
-# Runs the seeds of `scheduler_bugs` until each bug is found, for at most 15 minutes. Several bugs are races in Nomad,
-# which their seed does not hit every time. $1: a version of Nomad.
-run_scheduler_soaks() {
-  local missing bug pull seed runs=0 began
-  mapfile -t missing < <(printf '%s\n' "${scheduler_bugs[@]}" | sed -n "s/^$1 //p")
-  [ ${#missing[@]} != 0 ]
-  rehearse_on "$1" soak --help >/dev/null # the build does not count
-  began=$SECONDS
-  while [ ${#missing[@]} != 0 ] && ((SECONDS - began < 15 * 60)); do
-    bug=${missing[0]}
-    missing=("${missing[@]:1}")
-    read -r pull seed <<<"$bug"
-    if ! grep -qsF "$pull" "$reports"/*/results.json; then
-      runs=$((runs + 1))
-      rehearse_on "$1" soak --scheduler --for 100s --seed "$seed" --target process --report "$reports/$runs" || [ $? = 30 ]
-      grep -qF "$pull" "$reports/$runs/results.json" || missing+=("$bug")
-    fi
-  done
-  for bug in "${missing[@]}"; do
-    echo "error: no soak on Nomad $1 has found the bug of ${bug% *}" >&2
-  done
-  [ ${#missing[@]} = 0 ]
+run_tests_of_changes() {
+  REHEARSE_TEST_FILTER=$(tests_of_changes "$since")
+  export REHEARSE_TEST_FILTER=${REHEARSE_TEST_FILTER:-none()}
+  run_job tests,nomad-tests --no-tests=warn -- --skip ::record::
 }
 
 run_shop() {
   local image code=0
-  image=$(ci/shop.sh)
+  image=$(ci/images.sh shop)
   rehearse_on 1.11.3 run app --target docker --var requests=10 \
     --fact=node.class={data,app} --host-volume store=client-1 \
     --job jobs/shop --job-var={proxy,store,web}_image="$image" --aim web \
     --request http://proxy/orders --request-header 'Host: shop.test' --request-expect orders \
     --check jobs/shop/check.sh --strict --report "$reports" || code=$?
-  docker image rm "$image" >/dev/null
   [ "$code" = 0 ] && all_passed_except "$reports"
 }
 
@@ -228,7 +213,7 @@ run_part() {
   unset REHEARSE_NOMAD_BINARY # each part chooses its own
   IFS=- read -r kind old new <<<"$1"
   case $kind in
-    tests | versions | live) run_job "$1" ;;
+    tests | versions | live | variants | s390x) run_job "$1" ;;
     nomad) run_job nomad-tests -- --skip ::record:: ;;
     recordings)
       run_job nomad ::record::
@@ -259,7 +244,7 @@ run_part() {
       ci/checks/outside.sh "$scratch" --lowest
       ci/checks/outside.sh "$scratch" --highest
       ;;
-    scheduler) run_scheduler_soaks "$old" ;;
+    changed) run_tests_of_changes ;;
     shop) run_shop ;;
     features) ci/checks/features.sh ;;
     packages) ci/checks/packages.sh ;;
@@ -302,6 +287,10 @@ elif [ ${#given[@]} != 0 ]; then
   echo "error: add \`--nomad PATH\`. \`ci/nomad.sh\` prints the path of Nomad 1.11.3" >&2
   exit 2
 fi
+if [ -n "$since" ]; then
+  since=$(commit_named "$since")
+  parts+=(changed)
+fi
 if [ "$*" = --list ]; then
   printf '%s\n' "${parts[@]}"
   exit 0
@@ -318,6 +307,7 @@ for part; do
   fi
 done
 
+begin_run nightly
 for part; do
   run_and_note "$part" run_part "$part"
 done

@@ -4,7 +4,7 @@
 #   ci/nomad.sh [VERSION]            into $XDG_CACHE_HOME/rehearse (~/.cache/rehearse)
 #   ci/nomad.sh --remove [VERSION]   removes it; without VERSION, removes all of them
 #
-# VERSION: 1.6.3, 1.7.7, 1.9.7, 1.11.2 or 1.11.3 (the default). From 1.7 on, Nomad has the Business Source License. Use the
+# VERSION: 1.6.3, 1.7.7, 1.9.7 or 1.11.3 (the default). From 1.7 on, Nomad has the Business Source License. Use the
 # program for tests, and never put it into this repository or into a release.
 #
 # Exit code: 0 if it is installed, 2 for wrong arguments, otherwise 10.
@@ -12,7 +12,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 . ci/lib/conda.sh
 
-versions=(1.6.3 1.7.7 1.9.7 1.11.2 1.11.3)
+versions=(1.6.3 1.7.7 1.9.7 1.11.3)
 
 usage() {
   echo "error: $1" >&2

@@ -5,8 +5,10 @@
 #   ci/test.sh JOB [ARGUMENT...]   installs what a job of ci/test-jobs.txt needs, which takes root, and runs its tests
 #                                  with these arguments of nextest. A test that cannot run fails, unless REHEARSE_REQUIRE
 #                                  has `-NEED`. Several jobs, as in `simulated,nomad`, share one pool of tests
-#   ci/test.sh changed [COMMIT]    runs the tests of the parts that differ from a commit, by default from HEAD
+#   ci/test.sh changed [COMMIT]    runs the tests of the parts that differ from a commit, by default from HEAD, but
+#                                  not their variants
 #
+# In a stage of .ci/run or a part of ci/nightly.sh, a job leaves out the tests that have passed before `--continue`.
 # The report of a job is target/nextest/JOB.xml. REHEARSE_TEST_PROFILE chooses cargo's profile.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -22,7 +24,7 @@ run_what_can_run() {
   exec cargo nextest run --binaries-metadata "$BUILT_TESTS" --profile ci "$@"
 }
 
-[ $# != 0 ] || run_what_can_run
+[ $# != 0 ] || REHEARSE_REQUIRE=variant,${REHEARSE_REQUIRE:-} run_what_can_run
 
 if [ "$1" = changed ]; then
   . ci/lib/changed.sh
@@ -55,11 +57,20 @@ profile=ci
 [[ ,$needs, != *,nightly,* ]] || profile=nightly
 # These programs know the needs of their tests, and list only those of the job.
 programs='package(nomad-harness) and kind(test)'
-if [[ ,$job, == *,simulated,* ]]; then
-  programs="($programs) or deps(rehearse-agent)" # these crates are not default members of the workspace
-fi
+# `cargo test` leaves out these crates, which are not default members of the workspace.
+[[ ,$job, != *,simulated,* ]] || programs="($programs) or package(rehearse-tools)"
+[[ ,$job, != *,variants,* ]] || programs="($programs) or package(rehearse-agent)"
 build_tests
+# Nothing is built beside real Nomad.
+[[ ,$job, != *,variants,* ]] || ci/checks/outside.sh --in-workspace --no-run
 reports=${CARGO_TARGET_DIR:-target}/nextest
 rm -f "$reports/$profile/junit.xml" "$reports/$job.xml"
 trap '[ ! -e "$reports/$profile/junit.xml" ] || mv "$reports/$profile/junit.xml" "$reports/$job.xml"' EXIT
-REHEARSE_TEST_JOB=$job cargo nextest run --binaries-metadata "$BUILT_TESTS" --profile "$profile" -E "$programs" "$@"
+if [ -n "${REHEARSE_TEST_PROGRESS:-}" ]; then
+  NEXTEST_STATE_DIR=$(realpath -m "$REHEARSE_TEST_PROGRESS/$job")
+  [ ! -d "$NEXTEST_STATE_DIR" ] || set -- --rerun latest "$@"
+  export NEXTEST_STATE_DIR
+  set -- --user-config-file .config/nextest-record.toml "$@"
+fi
+REHEARSE_TEST_JOB=$job cargo nextest run --binaries-metadata "$BUILT_TESTS" --profile "$profile" \
+  -E "($programs) and (${REHEARSE_TEST_FILTER:-all()})" "$@"

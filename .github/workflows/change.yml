@@ -31,11 +31,11 @@ jobs:
       fail-fast: false
       matrix:
         runner: [ubuntu-24.04]
-        job: [quick, simulated, s390x, nomad]
+        job: [quick, simulated, s390x, nomad, variants]
         include:
           - { runner: ubuntu-24.04-arm, job: quick }
-          # The tests of Terraform and of the library's example run only on amd64.
-          - { runner: ubuntu-24.04-arm, job: simulated, except: ",-terraform,-providers,-machines" }
+          # The tests of Terraform run only on amd64.
+          - { runner: ubuntu-24.04-arm, job: simulated, except: ",-terraform" }
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 90
     steps:

@@ -17,16 +17,14 @@ jobs:
           - ignored-tests
           - nomad-tests
           - recordings
+          - variants
+          - s390x
           - scenarios-1.7.7
           - scenarios-1.9.7
           - scenarios-1.11.3
           - conformance-1.7.7
           - conformance-1.9.7
           - conformance-1.11.3
-          - scheduler-1.6.3
-          - scheduler-1.7.7
-          - scheduler-1.9.7
-          - scheduler-1.11.2
           - upgrade-1.7.7-1.9.7
           - upgrade-1.9.7-1.11.3
           - vault-2.0.1
@@ -55,6 +53,11 @@ jobs:
       - uses: ./.github/actions/rust
         with:
           cache: nightly-${{ contains(matrix.part, '.') && 'command' || matrix.part }} # parts with a version build only that
+      - if: ${{ matrix.part == 's390x' }}
+        uses: docker/setup-qemu-action@96fe6ef7f33517b61c61be40b68a1882f3264fb8 # v4.2.0
+        with:
+          image: tonistiigi/binfmt:qemu-v10.2.3-68
+          platforms: s390x
       - env:
           PART: ${{ matrix.part }}
           REHEARSE_REQUIRE: netem

@@ -11,7 +11,7 @@
 #   ci/checks/outside.sh FOLDER --lowest  runs its rollout and its database with the lowest `bollard` and `testcontainers`
 #   ci/checks/outside.sh FOLDER --highest the same with the highest
 #
-# With `--in-workspace` in place of FOLDER, it uses the build of ci/example, as the gate does. That has the library's
+# With `--in-workspace` in place of FOLDER, it uses the build of ci/example, as the job `variants` does. That has the library's
 # default features, and no tests with a database. It also leaves out tests of a kind that another one has.
 #
 # Needs root, to make the image and to hide Docker from a test.

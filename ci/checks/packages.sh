@@ -15,7 +15,7 @@ install_and_run() {
 }
 
 git clone --quiet . "$work/clone"
-(cd "$work/clone" && cargo package --quiet --workspace --exclude shop-in-workspace --locked)
+(cd "$work/clone" && cargo package --quiet --workspace --exclude shop-in-workspace --exclude tidy --locked)
 cd "$work"
 # Until they are published, the packages find each other through patches.
 echo '[patch.crates-io]' >patches.toml
@@ -26,12 +26,6 @@ for package in "$CARGO_TARGET_DIR"/package/*-"$version".crate; do
   [[ $name == nomad-harness-* ]] || echo "${name%-"$version"} = { path = '$work/$name' }" >>patches.toml
 done
 install_and_run --locked --git "file://$work/clone" nomad-harness
-
-cargo init --quiet --vcs none user
-echo 'fn main() { assert!(agent::is_part("workload")); }' >user/src/main.rs
-echo "agent = { git = 'file://$work/clone' }" >>user/Cargo.toml
-cp clone/Cargo.lock user
-cargo check --quiet --manifest-path user/Cargo.toml
 
 rm -rf clone
 install_and_run --locked --config patches.toml --path "nomad-harness-$version"

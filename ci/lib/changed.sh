@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Sourced by ci/test.sh. Chooses the tests that are most likely to find a mistake in a change. The gate runs all.
+# Sourced by CI scripts. Ties tests, and parts of ci/nightly.sh, to the files that they protect.
 
 # Prints a filter of nextest for the tests of one file.
 tests_of_file() {
@@ -9,7 +9,7 @@ tests_of_file() {
     jobs/*) echo 'binary(scenarios) or test(/^jobs::/)' ;;
     terraform/*) echo 'test(/terraform|^first_boot::/)' ;;
     examples/* | ci/example/*) echo 'test(/^(example|matrix)::/)' ;;
-    *.md | docs/*) echo 'test(/document|docs|^example::all_code/)' ;;
+    *.md | docs/*) echo 'package(tidy) or test(/document|docs/)' ;;
     harness/tests/*)
       # A module of tests is named after its file or folder.
       part=$(sed -E 's,^harness/tests/(docker/|files/|processes/)?([^/.]*).*,\2,' <<<"$1")
@@ -18,7 +18,7 @@ tests_of_file() {
         fixtures | parsers | rewrite) echo 'binary(files)' ;;
         machines) echo 'test(/^live::/)' ;;
         recordings) echo 'test(/::judged::|::rewritten::/)' ;;
-        main | needs) echo 'package(nomad-harness) and kind(test)' ;;
+        main | needs | evidence) echo 'package(nomad-harness) and kind(test)' ;;
         *) echo "test(/^$part::/)" ;;
       esac
       ;;
@@ -33,13 +33,50 @@ tests_of_file() {
       echo "package(rehearse-$(cut -d/ -f2 <<<"$1")) or binary(files)"
       ;;
     images/*) echo 'package(rehearse-agent) or package(rehearse-tools) or test(/^(conformance|faults)::/)' ;;
-    *) echo 'test(/^(one_build|rust_version|scripts|workflows)::/)' ;;
+    *) echo 'package(tidy)' ;;
   esac
+}
+
+# Prints the parts of ci/nightly.sh that protect one file. Those that no file has run only before a release.
+parts_of_file() {
+  case $1 in
+    Cargo.* | harness/* | images/* | examples/* | jobs/* | scenarios/* | terraform/*) echo variants ;;&
+    Cargo.toml | harness/Cargo.toml | harness/cluster/Cargo.toml) echo features testcontainers bollard ;;&
+    Cargo.toml | harness/*Cargo.toml | images/*/Cargo.toml | ci/checks/packages.sh) echo packages ;;&
+    Cargo.lock | images/* | harness/cluster/src/emulation/* | ci/build-static.sh | ci/cross-image.sh | ci/qemu.sh) echo s390x ;;&
+    images/agent/*) echo ignored-tests ;;
+    harness/scenario/src/job_test/* | harness/first-boot/src/* | harness/tests/recordings/*) echo recordings ;;&
+    harness/first-boot/src/as_written/service/* | ci/checks/units.sh) echo units ;;
+    harness/scenario/src/step/capacity/* | ci/bench-capacity.sh) echo capacity ;;
+    harness/live/* | harness/src/live_runs/* | harness/tests/machines/*) echo live ;;
+    harness/cluster/src/dev_agent.rs) echo testcontainers ;;
+    examples/cargo-test/* | harness/src/api/* | harness/cluster/src/cluster/* | ci/checks/outside.sh) echo library ;;
+    ci/checks/features.sh | ci/checks/without_features.rs) echo features ;;
+    jobs/shop/*) echo shop ;;
+    terraform/* | ci/checks/terraform-*) echo terraform ;;
+    ci/action.yml | ci/install.sh | ci/release* | ci/checks/recipes.* | docs/in-ci.md | docs/install.md) echo recipes ;;
+  esac
+}
+
+# Prints the ID of the commit $1, or ends the script.
+commit_named() {
+  git rev-parse --quiet --verify "$1^{commit}" && return 0
+  echo "error: \`$1\` is not a commit" >&2
+  exit 2
+}
+
+changed_files() {
+  git diff --name-only "$1" -- && git ls-files --others --exclude-standard
 }
 
 # Prints a filter for all files that differ from the commit $1, or nothing if there are none.
 tests_of_changes() {
   local file
-  { git diff --name-only "$1" -- && git ls-files --others --exclude-standard; } |
-    while IFS= read -r file; do echo "($(tests_of_file "$file"))"; done | sort -u | paste -s -d '|' -
+  changed_files "$1" | while IFS= read -r file; do echo "($(tests_of_file "$file"))"; done | sort -u | paste -s -d '|' -
+}
+
+# Prints the parts for all files that differ from the commit $1, one in each line.
+parts_of_changes() {
+  local file
+  changed_files "$1" | while IFS= read -r file; do parts_of_file "$file"; done | tr ' ' '\n' | sort -u
 }
