@@ -109,6 +109,7 @@ async fn job_run_prints_no_value_of_a_variable() {
         assert!(printed.contains("login refused: (secret)"), "{printed}");
         assert!(!printed.contains("MadeUp"), "{printed}");
     }
+    sandbox.run_ok(&["down"]).await;
 }
 
 async fn a_job_without_a_deployment_must_pass_its_checks() {
