@@ -37,7 +37,7 @@ tests_of_file() {
   esac
 }
 
-# Prints the parts of ci/nightly.sh that protect one file. Those that no file has run only before a release.
+# Prints the parts of ci/nightly.sh that protect one file. A part that is not named here runs only before a release.
 parts_of_file() {
   case $1 in
     Cargo.* | harness/* | images/* | examples/* | jobs/* | scenarios/* | terraform/*) echo variants ;;&
