@@ -90,9 +90,10 @@ async fn run(
     record_origin(cluster, &adapted.fitted, file.name());
     let servers = site.servers.in_namespace(&name.namespace);
     let earlier = allocations_of(&servers, &name.id).await?;
+    let of_job = jobs.files.secrets().with_tokens_of(site.target);
     let start = Instant::now();
     let outcome = tokio::select! {
-        outcome = Box::pin(jobs.run_file(&site, file, Ok(adapted.clone()))) => outcome,
+        outcome = Box::pin(jobs.run_file(&site, file, Ok(adapted.clone()), &of_job)) => outcome,
         why = first_failure(&servers, &name.id, &earlier), if !file.programs.is_empty() => {
             let explained = adapted.explain(&site, &secrets, start.elapsed()).await;
             let mut text = failure_text(&id, why, explained);

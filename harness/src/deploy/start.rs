@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 use futures::stream::{self, StreamExt as _};
 use rehearse_cluster::local::LocalCluster;
 use rehearse_nomad::escape;
+use rehearse_nomad::secrets::RunSecrets;
 use rehearse_scenario::job::JobName;
 
 use super::files::{PARALLEL, UserJobFiles};
@@ -32,8 +33,9 @@ impl JobsToStart {
         }
         let site = JobCluster::look(cluster, self.within, progress).await?;
         let jobs = self.files.fitted(&site, &[]).await?;
+        let secrets = self.files.secrets().with_tokens_of(cluster);
         let jobs = stream::iter(self.files.jobs.iter().zip(jobs));
-        let outcomes = jobs.map(|(file, job)| self.run_file(&site, file, job));
+        let outcomes = jobs.map(|(file, job)| self.run_file(&site, file, job, &secrets));
         Ok(outcomes.buffered(PARALLEL).collect().await)
     }
 
@@ -42,6 +44,7 @@ impl JobsToStart {
         site: &JobCluster<'_>,
         file: &UserJob,
         job: Result<FittedUserJob, Failure>,
+        secrets: &RunSecrets,
     ) -> JobStartOutcome {
         let job = match job {
             Ok(job) => job,
@@ -54,14 +57,19 @@ impl JobsToStart {
             differences: job.fitted.changes.differences(),
             warnings: job.warnings(),
             findings: job.judged_doubts(&self.files.given),
-            ending: self.run_job(site, file, &job).await,
+            ending: self.run_job(site, file, &job, secrets).await,
         }
     }
 
-    async fn run_job(&self, site: &JobCluster<'_>, file: &UserJob, job: &FittedUserJob) -> Ending {
-        let secrets = self.files.secrets().with_tokens_of(site.target);
+    async fn run_job(
+        &self,
+        site: &JobCluster<'_>,
+        file: &UserJob,
+        job: &FittedUserJob,
+        secrets: &RunSecrets,
+    ) -> Ending {
         if !job.mistakes().is_empty() {
-            let diagnosis = job.explain(site, &secrets, Duration::ZERO).await;
+            let diagnosis = job.explain(site, secrets, Duration::ZERO).await;
             return Ending::at_once(State::Failed).explained_by(diagnosis);
         }
 
@@ -89,7 +97,7 @@ impl JobsToStart {
         if let Some(reason) = &mut ending.reason {
             secrets.hide(reason);
         }
-        ending.explained_by(job.explain(site, &secrets, start.elapsed()).await)
+        ending.explained_by(job.explain(site, secrets, start.elapsed()).await)
     }
 }
 

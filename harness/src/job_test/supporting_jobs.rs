@@ -251,10 +251,11 @@ impl SupportingJobs {
         let fitted = files.fitted(&site, &[]).await?;
 
         site.progress = &|_event| {};
+        let secrets = files.secrets().with_tokens_of(site.target);
         let mut starts = Vec::new();
         for ((block, file), job) in self.blocks.iter().zip(&files.jobs).zip(fitted) {
             let job = job.and_then(|job| pinned(job, block, client));
-            starts.push(self.to_start.run_file(&site, file, job));
+            starts.push(self.to_start.run_file(&site, file, job, &secrets));
         }
         for outcome in join_all(starts).await {
             if !outcome.is_up() {
