@@ -9,7 +9,7 @@ use rehearse_scenario::report::Verdict;
 use rehearse_scenario::runner::{HostProblems, RunRecording};
 use serde_json::{Value, json};
 
-use super::mistakes::{CASES, Case, Expected, LIVE};
+use super::mistakes::{CASES, Case, Expected, Found, LIVE};
 use super::{assert_line, job};
 use crate::needs::{Need, Test, find};
 use crate::{Sandbox, recordings};
@@ -25,6 +25,11 @@ pub(crate) fn tests() -> Vec<Test> {
             "applications::recorded::rules",
             &[],
             super::rules::each_rule_speaks_for_its_own_cases_and_no_others,
+        ),
+        Test::new(
+            "applications::recorded::wording",
+            &[],
+            the_wording_is_as_in_the_snapshot,
         ),
         Test::new(
             "applications::recorded::entries",
@@ -186,20 +191,49 @@ fn assert_judged(case: &Case, recording: &Value) {
         (HostProblems::calm(), if_calm),
         (HostProblems::busy(), if_busy),
     ] {
-        let (verdict, text) = judge(recording, load);
-        assert_eq!(verdict, expected, "{text}");
-        assert_causes(case, &text);
+        let (verdict, reason, found) = findings(recording, load);
+        assert_eq!(verdict, expected, "{reason:?}: {found:#?}");
+        found.iter().for_each(assert_fields_agree_with_text);
+        assert_found(case, reason.as_deref(), &found);
     }
 }
 
-fn assert_causes(case: &Case, text: &str) {
-    for parts in case.lines {
-        assert_line(text, parts);
+fn assert_found(case: &Case, reason: Option<&str>, findings: &[RunFinding]) {
+    for expected in case.found {
+        let is_found = match *expected {
+            Found::Concern(job, kind, places, quotes) => findings.iter().any(|finding| {
+                Acceptance::of(finding) == Some(kind.of(job)) && names(finding, places, quotes)
+            }),
+            Found::Warning(job, places, quotes) => findings.iter().any(|finding| {
+                finding.kind == RunFindingKind::Warning
+                    && finding.is_about(job)
+                    && names(finding, places, quotes)
+            }),
+            Found::Pause(job) => findings
+                .iter()
+                .any(|finding| finding.kind == RunFindingKind::Pause && finding.is_about(job)),
+            Found::Reason(words) => reason.is_some_and(|reason| reason.contains(words)),
+        };
+        assert!(is_found, "no {expected:?}: {reason:?}: {findings:#?}");
     }
-    assert!(
-        !text.contains("good.nomad.hcl:") && !text.contains("tolerant"),
-        "{text}"
-    );
+
+    let mut places = findings.iter().flat_map(|finding| &finding.places);
+    let blames_good_job = places.any(|place| place.file == "good.nomad.hcl");
+    assert!(!blames_good_job, "{findings:#?}");
+}
+
+fn names(finding: &RunFinding, places: &[&str], quotes: &[&str]) -> bool {
+    let is_named = |place: &&str| finding.places.iter().any(|own| own.to_string() == *place);
+    places.iter().all(is_named) && quotes.iter().all(|quote| finding.text.contains(quote))
+}
+
+fn the_wording_is_as_in_the_snapshot() {
+    let texts = CASES.iter().map(|case| {
+        let (verdict, text) = judge(&recordings::read(&file(case)), HostProblems::calm());
+        format!("# {}: {verdict:?}\n{text}\n", case.name)
+    });
+    let texts = Vec::from_iter(texts).join("\n");
+    insta::assert_snapshot!("wording", texts);
 }
 
 /// The driver `raw_exec` of an ordinary user has no limit for memory, so this changes a recorded crash.
@@ -258,10 +292,10 @@ fn a_substitute_excuses_only_a_job_that_has_never_worked() {
             }
         }
         let (verdict, text) = judge(&recording, HostProblems::calm());
-        assert_causes(case, &text);
+        assert_printed(case, &text);
         if verdict != before {
             assert_eq!(verdict, Verdict::Inconclusive, "{text}");
-            assert_line(&text, &["possible cause: an empty directory"]);
+            assert_line(&text, &[finding.kind.prefix(), &finding.text]);
             excused.push(case.name);
         }
     }
@@ -413,7 +447,7 @@ async fn record(case: &Case) {
         },
         "{printed}"
     );
-    assert_causes(case, &printed);
+    assert_printed(case, &printed);
     if case.name == "seven-jobs" {
         assert_line(
             &printed,
@@ -424,6 +458,23 @@ async fn record(case: &Case) {
         );
         assert_line(&pages(&sandbox), &["fatal: planted</pre>"]);
     }
+}
+
+/// A text has no kinds, so this checks only the places and the quotes.
+fn assert_printed(case: &Case, printed: &str) {
+    for found in case.found {
+        match *found {
+            Found::Concern(_, _, places, quotes) | Found::Warning(_, places, quotes) => {
+                assert_line(printed, &[places, quotes].concat());
+            }
+            Found::Pause(job) => assert_line(printed, &[RunFindingKind::Pause.prefix(), job]),
+            Found::Reason(words) => assert_line(printed, &[words]),
+        }
+    }
+    assert!(
+        !printed.contains("good.nomad.hcl:") && !printed.contains("tolerant"),
+        "{printed}"
+    );
 }
 
 fn pages(sandbox: &Sandbox) -> String {

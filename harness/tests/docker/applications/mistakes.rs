@@ -1,5 +1,11 @@
 //! Runs with known mistakes in their jobs, and what each must report.
 
+use rehearse_scenario::accept::ConcernKind::{
+    self, Crash, FailedReload, LostRequests, NotStarted, Outage, Unhealthy, Unplaced, WrongResponse,
+};
+
+use self::Found::{Concern, Pause, Reason, Warning};
+
 /// A text of the well-made job, and what replaces it.
 pub type Change = (&'static str, &'static str);
 
@@ -11,9 +17,24 @@ pub struct Case {
     /// The changes for `--new-version` of the first job.
     pub next: Option<&'static [Change]>,
     pub expected: Expected,
-    /// For each of these, the reason or one note must have all parts.
-    pub lines: &'static [&'static [&'static str]],
+    pub found: &'static [Found],
 }
+
+/// A finding that a run must have. Our own wording is in the snapshot of `judged.rs`.
+#[derive(Debug)]
+pub enum Found {
+    Concern(JobId, ConcernKind, Places, Quotes),
+    Warning(JobId, Places, Quotes),
+    Pause(JobId),
+    /// Words of the reason of a step that fails without a finding.
+    Reason(&'static str),
+}
+
+type JobId = &'static str;
+/// Each as `FILE:LINE`.
+type Places = &'static [&'static str];
+/// What the text must repeat from the job, from its program or from Nomad.
+type Quotes = &'static [&'static str];
 
 #[derive(Clone, Copy, PartialEq)]
 pub enum Expected {
@@ -60,13 +81,13 @@ pub const CASES: &[Case] = &[
         ],
         next: None,
         expected: Expected::Fails,
-        lines: &[
-            &["`early.g[", "first responded", "early.nomad.hcl:3"],
-            &["also: `hasty.g[", "lost requests: ", "`shutdown_delay", "hasty.nomad.hcl:5"],
-            &["pause: `single` paused for"],
-            &["warning: `stubborn.g[", "`kill_timeout`", "stubborn.nomad.hcl:27"],
-            &["warning: `writer.g[", "`alloc/data/orders`", "writer.nomad.hcl:5"],
-            &["exited with 1", "`fatal: planted`", "`min_healthy_time`, crash.nomad.hcl:3"],
+        found: &[
+            Concern("early", Outage, &["early.nomad.hcl:3"], &[]),
+            Concern("hasty", LostRequests, &["hasty.nomad.hcl:5"], &["shutdown_delay"]),
+            Pause("single"),
+            Warning("stubborn", &["stubborn.nomad.hcl:27"], &["kill_timeout"]),
+            Warning("writer", &["writer.nomad.hcl:5"], &["alloc/data/orders"]),
+            Concern("crash", Crash, &["crash.nomad.hcl:3"], &["fatal: planted", "min_healthy_time"]),
         ],
     },
     Case {
@@ -75,7 +96,7 @@ pub const CASES: &[Case] = &[
         jobs: &[("good", &[])],
         next: None,
         expected: Expected::Passes,
-        lines: &[],
+        found: &[],
     },
     // The job with the template is not rolled out, so that all its instances run when the other one moves.
     Case {
@@ -87,7 +108,7 @@ pub const CASES: &[Case] = &[
         ],
         next: None,
         expected: Expected::Fails,
-        lines: &[&["a template", "of `together.g` at once", "together.nomad.hcl:32"]],
+        found: &[Concern("together", LostRequests, &["together.nomad.hcl:32"], &[])],
     },
     Case {
         name: LIVE,
@@ -95,7 +116,10 @@ pub const CASES: &[Case] = &[
         jobs: &[("web", &[])],
         next: None,
         expected: Expected::Fails,
-        lines: &[&["HTTP 404"], &["warning: ", "`/health`", "web.nomad.hcl:20", "is green"]],
+        found: &[
+            Concern("web", WrongResponse, &[], &["HTTP 404"]),
+            Warning("web", &["web.nomad.hcl:20"], &["/health"]),
+        ],
     },
     Case {
         name: "no-shutdown-delay",
@@ -103,7 +127,7 @@ pub const CASES: &[Case] = &[
         jobs: &[("web", &[HASTY])],
         next: None,
         expected: Expected::Fails,
-        lines: &[&["add `shutdown_delay", "web.nomad.hcl:5"]],
+        found: &[Concern("web", LostRequests, &["web.nomad.hcl:5"], &["shutdown_delay"])],
     },
     Case {
         name: "short-shutdown-delay",
@@ -111,7 +135,7 @@ pub const CASES: &[Case] = &[
         jobs: &[("web", &[("\"2s\"", "\"1ms\"")])],
         next: None,
         expected: Expected::FailsIfCalm,
-        lines: &[&["raise its `shutdown_delay`", "web.nomad.hcl:7"]],
+        found: &[Concern("web", LostRequests, &["web.nomad.hcl:7"], &["shutdown_delay"])],
     },
     Case {
         name: "all-at-once",
@@ -119,7 +143,7 @@ pub const CASES: &[Case] = &[
         jobs: &[("web", &[SLOW, ("update {", "update {\n max_parallel = 2")])],
         next: None,
         expected: Expected::Fails,
-        lines: &[&["stopped all instances of `web.g` at once", "web.nomad.hcl:3"]],
+        found: &[Concern("web", Outage, &["web.nomad.hcl:3"], &["max_parallel"])],
     },
     Case {
         name: "same-file",
@@ -127,7 +151,7 @@ pub const CASES: &[Case] = &[
         jobs: &[("web", &[])],
         next: Some(&[]),
         expected: Expected::Fails,
-        lines: &[&["nothing was rolled out"]],
+        found: &[Reason("nothing was rolled out")],
     },
     Case {
         name: "reverted",
@@ -135,7 +159,7 @@ pub const CASES: &[Case] = &[
         jobs: &[("web", &[("update {", "update {\n auto_revert = true")])],
         next: Some(&[GIVES_UP_SOON, ("update {", "update {\n auto_revert = true\n canary = 1\n auto_promote = true"), ("/health", "/none"), (MORE, "env { V = 2 }")]),
         expected: Expected::Fails,
-        lines: &[&["fails its check `GET /none`", "HTTP 404", "next.hcl:25"]],
+        found: &[Concern("web", Unhealthy, &["next.hcl:25"], &["GET /none", "HTTP 404"])],
     },
     Case {
         name: "never-healthy",
@@ -146,7 +170,10 @@ pub const CASES: &[Case] = &[
         ],
         next: None,
         expected: Expected::Fails,
-        lines: &[&["exited with 3", "`no such table`", "broken.nomad.hcl:27"], &["Nomad restarted", "sick.nomad.hcl:23", "healthcheck"]],
+        found: &[
+            Concern("broken", Crash, &["broken.nomad.hcl:27"], &["no such table"]),
+            Warning("sick", &["sick.nomad.hcl:23"], &["healthcheck"]),
+        ],
     },
     Case {
         name: "never-ready",
@@ -160,12 +187,12 @@ pub const CASES: &[Case] = &[
         ],
         next: None,
         expected: Expected::Fails,
-        lines: &[
-            &["the prestart task `logs` has not ended", "blocked.nomad.hcl:36"],
-            &["did you mean `nomad/jobs/waits`", "waits.nomad.hcl:36"],
-            &["`healthy_deadline`", "slow.nomad.hcl:3"],
-            &["must keep running in the foreground", "ends.nomad.hcl:32"],
-            &["its output names `local/app.conf`", "lost.nomad.hcl:32"],
+        found: &[
+            Concern("blocked", Unhealthy, &["blocked.nomad.hcl:36"], &["`logs`"]),
+            Concern("waits", Unhealthy, &["waits.nomad.hcl:36"], &["nomad/jobs/waits"]),
+            Concern("slow", Unhealthy, &["slow.nomad.hcl:3"], &["healthy_deadline"]),
+            Concern("ends", Crash, &["ends.nomad.hcl:32"], &[]),
+            Concern("lost", Crash, &["lost.nomad.hcl:32"], &["`local/app.conf`"]),
         ],
     },
     Case {
@@ -177,7 +204,10 @@ pub const CASES: &[Case] = &[
         ],
         next: None,
         expected: Expected::Fails,
-        lines: &[&["cannot start", "failed to parse config", "invalid.nomad.hcl:"], &["waits for the variable `nodes/client-1`", "computed.nomad.hcl:36"]],
+        found: &[
+            Concern("invalid", Unhealthy, &["invalid.nomad.hcl:31"], &["failed to parse config"]),
+            Concern("computed", NotStarted, &["computed.nomad.hcl:36"], &["nodes/client-1"]),
+        ],
     },
     Case {
         name: "wrong-checks",
@@ -191,7 +221,12 @@ pub const CASES: &[Case] = &[
         ],
         next: None,
         expected: Expected::Fails,
-        lines: &[&["the program listens on", ":8099", "port.nomad.hcl:14"], &["its `timeout`", "late.nomad.hcl:24"], &["`interval`", "rare.nomad.hcl:23"], &["`min_healthy_time`", "hurried.nomad.hcl:5"]],
+        found: &[
+            Concern("port", Unhealthy, &["port.nomad.hcl:14"], &[":8099"]),
+            Concern("late", Unhealthy, &["late.nomad.hcl:24"], &["`timeout`"]),
+            Concern("rare", Unhealthy, &["rare.nomad.hcl:23"], &["`interval`"]),
+            Concern("hurried", Unhealthy, &["hurried.nomad.hcl:5"], &["min_healthy_time"]),
+        ],
     },
     Case {
         name: "restarted-too-early",
@@ -199,7 +234,7 @@ pub const CASES: &[Case] = &[
         jobs: &[("web", &[SINGLE, GIVES_UP_SOON, RESTARTS, (ARGS, r#"["workload", "-start-delay", "8s"]"#), ("\"/health\"", "\"/health\"\n check_restart {\n limit = 2\n grace = \"1s\"\n }")])],
         next: None,
         expected: Expected::FailsIfCalm,
-        lines: &[&["`check_restart` ended `web.g[0]`", "raise `grace`", "web.nomad.hcl:25"]],
+        found: &[Concern("web", Unhealthy, &["web.nomad.hcl:25"], &["check_restart", "`grace`"])],
     },
     // Nomad would apply both changes in place.
     Case {
@@ -208,7 +243,7 @@ pub const CASES: &[Case] = &[
         jobs: &[("web", &[GIVES_UP_SOON])],
         next: Some(&[GIVES_UP_SOON, ("/health", "/none")]),
         expected: Expected::Fails,
-        lines: &[&["fails its check `GET /none`", "HTTP 404", "next.hcl:22"]],
+        found: &[Concern("web", Unhealthy, &["next.hcl:22"], &["GET /none", "HTTP 404"])],
     },
     Case {
         name: "new-canary",
@@ -216,7 +251,7 @@ pub const CASES: &[Case] = &[
         jobs: &[("web", &[SINGLE, STATIC_PORT])],
         next: Some(&[SINGLE, STATIC_PORT, ("update {", "update {\n canary = 1\n auto_promote = true")]),
         expected: Expected::Fails,
-        lines: &[&["finds no node for another instance of `web.g`", "`static`, next.hcl:14", "`canary`, next.hcl:3"]],
+        found: &[Concern("web", Unplaced, &["next.hcl:14", "next.hcl:3"], &["`static`", "`canary`"])],
     },
     // The healthy job keeps the run going until Nomad has rescheduled the others.
     Case {
@@ -231,7 +266,12 @@ pub const CASES: &[Case] = &[
         ],
         next: None,
         expected: Expected::Fails,
-        lines: &[&["its output names `-verbose`", "flag.nomad.hcl:36"], &["long/end: No such file or directory`", "script.nomad.hcl:42"], &["their `leader`", "led.nomad.hcl:42"], &["a `sidecar`", "sidecar.nomad.hcl:42"]],
+        found: &[
+            Concern("flag", Crash, &["flag.nomad.hcl:36"], &["`-verbose`"]),
+            Concern("script", Crash, &["script.nomad.hcl:42"], &["long/end: No such file or directory"]),
+            Concern("led", Unhealthy, &["led.nomad.hcl:42"], &["`leader`"]),
+            Concern("sidecar", Crash, &["sidecar.nomad.hcl:42"], &["`sidecar`"]),
+        ],
     },
     Case {
         name: "wrong-reloads",
@@ -242,7 +282,10 @@ pub const CASES: &[Case] = &[
         ],
         next: None,
         expected: Expected::Fails,
-        lines: &[&["`change_signal`", "signal.nomad.hcl:37"], &["`change_script`", "script.nomad.hcl:37"]],
+        found: &[
+            Concern("signal", Crash, &["signal.nomad.hcl:37"], &["change_signal"]),
+            Concern("script", FailedReload, &["script.nomad.hcl:37"], &["change_script"]),
+        ],
     },
     Case {
         name: "renamed-group",
@@ -250,7 +293,7 @@ pub const CASES: &[Case] = &[
         jobs: &[("web", &[])],
         next: Some(&[SLOW, ("group \"g\"", "group \"h\"")]),
         expected: Expected::Fails,
-        lines: &[&["has no group `web.g`", "next.hcl:5"]],
+        found: &[Concern("web", Outage, &["next.hcl:5"], &["web.g"])],
     },
     Case {
         name: "one-instance",
@@ -258,7 +301,7 @@ pub const CASES: &[Case] = &[
         jobs: &[("web", &[SINGLE, SLOW])],
         next: None,
         expected: Expected::Fails,
-        lines: &[&["has one instance", "web.nomad.hcl:6"]],
+        found: &[Concern("web", Outage, &["web.nomad.hcl:6"], &["`count`"])],
     },
     Case {
         name: "batch-cannot-start",
@@ -266,7 +309,7 @@ pub const CASES: &[Case] = &[
         jobs: &[("report", &[("update {\n    min_healthy_time = \"1s\"\n  }", "type = \"batch\""), ("/usr/local/bin/rehearse-agent", "local/none")])],
         next: None,
         expected: Expected::Fails,
-        lines: &[&["cannot start", "report.nomad.hcl:27"]],
+        found: &[Concern("report", Unhealthy, &["report.nomad.hcl:27"], &["local/none"])],
     },
     Case {
         name: "stopped-wrongly",
@@ -277,7 +320,10 @@ pub const CASES: &[Case] = &[
         ],
         next: None,
         expected: Expected::Fails,
-        lines: &[&["`kill_signal`", "killed.nomad.hcl:32"], &["to its group", "helped.nomad.hcl:38"]],
+        found: &[
+            Concern("killed", LostRequests, &["killed.nomad.hcl:32"], &["kill_signal"]),
+            Concern("helped", LostRequests, &["helped.nomad.hcl:38"], &["shutdown_delay"]),
+        ],
     },
     Case {
         name: "on-one-node",
@@ -285,7 +331,7 @@ pub const CASES: &[Case] = &[
         jobs: &[("web", &[(SPREAD, "constraint {\n value = \"client-1\"\n attribute = \"${node.unique.name}\"")])],
         next: None,
         expected: Expected::Fails,
-        lines: &[&["were on one node", "`constraint`", "web.nomad.hcl:8"]],
+        found: &[Concern("web", Outage, &["web.nomad.hcl:8"], &["`constraint`"])],
     },
     Case {
         name: "data-on-a-lost-client",
@@ -293,7 +339,7 @@ pub const CASES: &[Case] = &[
         jobs: &[("web", &[BASH, WRITES, ("\"1s\"", "\"6s\"")])],
         next: None,
         expected: Expected::Passes,
-        lines: &[&["warning: `web.g[", "they were only on `client-", "web.nomad.hcl:5"]],
+        found: &[Warning("web", &["web.nomad.hcl:5"], &["alloc/data/orders", "`client-"])],
     },
     Case {
         name: "host-volume",
@@ -301,7 +347,7 @@ pub const CASES: &[Case] = &[
         jobs: &[("web", &[SINGLE, VOLUME, MOUNT, ("raw_exec", "exec")])],
         next: None,
         expected: Expected::Fails,
-        lines: &[&["ran nowhere", "its host volume", "web.nomad.hcl:11"]],
+        found: &[Concern("web", Outage, &["web.nomad.hcl:11"], &[])],
     },
     Case {
         name: "no-node-left",
@@ -309,7 +355,7 @@ pub const CASES: &[Case] = &[
         jobs: &[("web", &[GIVES_UP_SOON, ("count          = 2", "count = 3"), ("update {", "update {\n canary = 1\n auto_promote = true"), STATIC_PORT])],
         next: None,
         expected: Expected::Fails,
-        lines: &[&["finds no node for another instance of `web.g`", "web.nomad.hcl:10"]],
+        found: &[Concern("web", Unplaced, &["web.nomad.hcl:10"], &["port collision"])],
     },
 ];
 
