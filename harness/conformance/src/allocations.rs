@@ -194,7 +194,7 @@ async fn a_stopped_task_gets_an_interrupt_and_exits_with_0(fixture: &Fixture) ->
     let (job, id) = one(fixture).await?;
     // The web server handles signals before it prints its first line.
     fixture.wait_output(&id).await?;
-    fixture.stop(&job).await?.success()?;
+    fixture.stop_when_deployed(&job).await?;
     let path = format!("allocation/{id}");
     let over = |alloc: &Value| alloc["ClientStatus"] == "complete";
     let alloc = fixture

@@ -211,6 +211,13 @@ impl Fixture {
         self.delete(&format!("job/{}", id(job))).await
     }
 
+    /// Stops a job once its deployment has succeeded. If both happen at the same moment, Nomad marks the deployed version
+    /// as stable by making it the current one again, and the job keeps running.
+    pub(super) async fn stop_when_deployed(&self, job: &Value) -> ConformanceResult {
+        self.wait_deployed(job, "successful").await?;
+        self.stop(job).await?.success()
+    }
+
     /// Returns a job as the servers have stored it.
     pub(super) async fn read_job(&self, job: &Value) -> Result<Value, ConformanceFailure> {
         self.read(&format!("job/{}", id(job))).await

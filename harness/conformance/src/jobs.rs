@@ -434,7 +434,7 @@ async fn purge_must_be_a_boolean(fixture: &Fixture) -> ConformanceResult {
 async fn a_stopped_jobs_allocations_complete(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::service(fixture, "web");
     fixture.start(&job, 1).await?;
-    fixture.stop(&job).await?.success()?;
+    fixture.stop_when_deployed(&job).await?;
     let over = |allocs: &serde_json::Value| {
         allocs[0]["DesiredStatus"] == "stop" && allocs[0]["ClientStatus"] == "complete"
     };

@@ -106,7 +106,7 @@ async fn a_count_of_0_runs_nothing(fixture: &Fixture) -> ConformanceResult {
 
 async fn a_lower_count_stops_allocations(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::services(fixture, "web", 2);
-    fixture.start(&job, 2).await?;
+    fixture.deploy(&job, "successful").await?;
     sample_jobs::group(&mut job)["Count"] = json!(1);
     fixture.start(&job, 1).await?;
     let over = |allocs: &Value| {
@@ -333,7 +333,7 @@ async fn a_waiting_allocation_is_placed_when_there_is_capacity(
     sample_jobs::group(&mut single)["Networks"] = port;
     fixture.start(&all, nodes).await?;
     blocked(fixture, &single).await?;
-    fixture.stop(&all).await?.success()?;
+    fixture.stop_when_deployed(&all).await?;
     fixture.wait_running(&single, 1).await.map(drop)
 }
 

@@ -108,7 +108,7 @@ async fn services_are_listed_by_namespace(fixture: &Fixture) -> ConformanceResul
 async fn a_stopped_jobs_services_are_gone(fixture: &Fixture) -> ConformanceResult {
     let (job, name) = serving(fixture).await?;
     registered(fixture, &name, 2).await?;
-    fixture.stop(&job).await?.success()?;
+    fixture.stop_when_deployed(&job).await?;
     registered(fixture, &name, 0).await.map(drop)
 }
 
@@ -235,7 +235,7 @@ async fn a_stopped_allocation_has_no_checks(fixture: &Fixture) -> ConformanceRes
     let job = checked(fixture, &web("/health"));
     let alloc = started(fixture, &job).await?;
     found(fixture, &alloc, "success").await?;
-    fixture.stop(&job).await?.success()?;
+    fixture.stop_when_deployed(&job).await?;
     let path = format!("client/allocation/{alloc}/checks");
     let none = |results: &Value| results.as_object().is_none_or(serde_json::Map::is_empty);
     fixture.wait_for("no checks", &path, none).await.map(drop)
