@@ -122,7 +122,8 @@ async fn a_supporting_job_that_fails_is_not_blamed_on_the_others() {
         &[SINGLE, NO_RESTART, BASH, (ARGS, ends_db)],
     );
     let until_called = r#"["-c", "rehearse-agent workload & openssl s_server -nocert -quiet -accept 5433 -naccept 1; exit 7"]"#;
-    let exits = r#"["-c", "echo no password >&2; exit 3"]"#;
+    // A replacement would work, so this shows that the run does not wait for one.
+    let exits = r#"["-c", "mkdir /tmp/failed || exec rehearse-agent workload; echo no password >&2; exit 3"]"#;
     let missing = ("/usr/local/bin/rehearse-agent", "/no/such/program");
     #[rustfmt::skip]
     let cases = [
