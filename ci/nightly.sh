@@ -30,6 +30,9 @@
 #   shop                 the application in jobs/shop on real Nomad, with requests through its proxy
 #   terraform            changes of terraform/, and roll.sh, on a simulated AWS API and the test machines; needs root
 #   units                in a virtual machine: whether systemd still starts units as the boot expects
+#   versions             the tests that compare versions of Nomad: known bugs, and upgrades of snapshots
+#   macos                compiles the command for macOS
+#   vm-live              in a virtual machine: what a live cluster needs of `iptables` and of the driver `exec`
 #
 # Parts for a release:
 #   tests                the slow tests without real Nomad: the commands of the manual, every planted defect,
@@ -39,11 +42,8 @@
 #   scenarios-VERSION    all scenarios on real Nomad
 #   conformance-VERSION  the conformance suite on real Nomad
 #   upgrade-OLD-NEW      the scenarios that upgrade a cluster
-#   versions             the tests that compare versions of Nomad: known bugs, and upgrades of snapshots
 #   vault-VERSION        the scenarios for Vault, on this version
-#   macos                compiles the command for macOS
 #   vm                   faults and real Nomad in virtual machines that are like a laptop; needs root or sudo
-#   vm-live              in the same machine: what a live cluster needs of `iptables` and of the driver `exec`
 #
 # It ends with a table of the results. The reports of a part are in target/rehearsals/nightly/PART.
 # Exit code: 0 if all parts passed, 2 for an unknown part.

@@ -1,11 +1,17 @@
 #!/usr/bin/env bash
 # Sourced by CI scripts. Ties tests, and parts of ci/nightly.sh, to the files that they protect.
 
-# Prints a filter of nextest for the tests of one file.
+# Prints filters of nextest for the tests of one file, one in each line.
 tests_of_file() {
   local part
   case $1 in
-    scenarios/*.scenario.hcl) echo "package(rehearse-scenario) or test(/^$(basename "$1" .scenario.hcl)::/)" ;;
+    jobs/whoami-consul.* | jobs/whoami-vault.*) echo 'test(/^companions::/)' ;;&
+    harness/scenario/src/step/capacity/*) echo 'test(/^capacity::/)' ;;&
+    harness/scenario/src/step/upgrade*) echo 'test(/^upgrades::/)' ;;&
+    scenarios/*.scenario.hcl)
+      part=$(basename "$1" .scenario.hcl)
+      echo "package(rehearse-scenario) or test(/^$part::|^companions::${part}_/)"
+      ;;
     jobs/*) echo 'binary(scenarios) or test(/^jobs::/)' ;;
     terraform/*) echo 'test(/terraform|^first_boot::/)' ;;
     examples/* | ci/example/*) echo 'test(/^(example|matrix)::/)' ;;
@@ -17,7 +23,7 @@ tests_of_file() {
         aws | scenarios) echo "binary($part)" ;;
         fixtures | parsers | rewrite) echo 'binary(files)' ;;
         machines) echo 'test(/^live::/)' ;;
-        recordings) echo 'test(/::judged::|::rewritten::/)' ;;
+        recordings) echo 'test(/::(recorded|edited|rewritten)::/)' ;;
         main | needs | evidence) echo 'package(nomad-harness) and kind(test)' ;;
         *) echo "test(/^$part::/)" ;;
       esac
@@ -39,6 +45,11 @@ tests_of_file() {
 
 # Prints the parts of ci/nightly.sh that protect one file. A part that is not named here runs only before a release.
 parts_of_file() {
+  # The gate compiles neither the code for other systems nor that for a missing feature.
+  if [[ $1 == *.rs && -f $1 ]]; then
+    if grep -qE 'cfg.*(not\(.*target_os|"macos")' "$1"; then echo macos; fi
+    if grep -qE 'cfg.*not\(.*feature' "$1"; then echo features; fi
+  fi
   case $1 in
     Cargo.* | harness/* | images/* | examples/* | jobs/* | scenarios/* | terraform/*) echo variants ;;&
     Cargo.toml | harness/Cargo.toml | harness/cluster/Cargo.toml) echo features testcontainers bollard ;;&
@@ -48,6 +59,8 @@ parts_of_file() {
     harness/scenario/src/job_test/* | harness/first-boot/src/* | harness/tests/recordings/*) echo recordings ;;&
     harness/first-boot/src/as_written/service/* | ci/checks/units.sh) echo units ;;
     harness/scenario/src/step/capacity/* | ci/bench-capacity.sh) echo capacity ;;
+    harness/scenario/src/step/upgrade*) echo versions ;;
+    harness/live/src/cluster/scripts/* | harness/live/src/attach/sample.rs | ci/vm-live.sh | ci/vm/live/*) echo vm-live ;;&
     harness/live/* | harness/src/live_runs/* | harness/tests/machines/*) echo live ;;
     harness/cluster/src/dev_agent.rs) echo testcontainers ;;
     examples/cargo-test/* | harness/src/api/* | harness/cluster/src/cluster/* | ci/checks/outside.sh) echo library ;;
@@ -72,7 +85,7 @@ changed_files() {
 # Prints a filter for all files that differ from the commit $1, or nothing if there are none.
 tests_of_changes() {
   local file
-  changed_files "$1" | while IFS= read -r file; do echo "($(tests_of_file "$file"))"; done | sort -u | paste -s -d '|' -
+  changed_files "$1" | while IFS= read -r file; do tests_of_file "$file"; done | sort -u | sed 's/.*/(&)/' | paste -s -d '|' -
 }
 
 # Prints the parts for all files that differ from the commit $1, one in each line.
