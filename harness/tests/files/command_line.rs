@@ -4,7 +4,7 @@ use super::job_sources::shell;
 
 crate::tests! {
     a_typing_mistake_gets_a_suggestion: [],
-    a_missing_cluster_names_those_that_exist: [],
+    a_missing_cluster_names_those_that_exist: [Docker],
     a_broken_scenario_is_reported_after_the_list_of_the_others: [],
     a_setting_goes_to_the_commands_for_which_it_has_that_meaning: [],
     an_error_names_the_settings_in_use: [],
