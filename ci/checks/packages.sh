@@ -15,7 +15,9 @@ install_and_run() {
 }
 
 git clone --quiet . "$work/clone"
-(cd "$work/clone" && cargo package --quiet --workspace --exclude shop-in-workspace --exclude tidy --locked)
+# Verifying compiles each package apart, which takes half an hour. The last step compiles them together, and
+# `cargo publish` verifies them all before it uploads one.
+(cd "$work/clone" && cargo package --quiet --no-verify --workspace --exclude shop-in-workspace --exclude tidy --locked)
 cd "$work"
 # Until they are published, the packages find each other through patches.
 echo '[patch.crates-io]' >patches.toml
