@@ -67,25 +67,27 @@ pub(crate) fn tests() -> Vec<Test> {
             data_beside_a_volume_fails_its_job,
         ),
     ];
-    for case in CASES {
-        let name = format!("applications::recorded::{}", case.name);
-        tests.push(Test::new(&name, &[], move || {
-            assert_judged(case, &recordings::read(&file(case)))
-        }));
-        let name = format!("applications::rewritten::{}", case.name);
-        tests.push(Test::new(&name, &[], move || {
-            comments_and_other_names_change_no_finding(case)
-        }));
-        let when = if case.name == LIVE {
-            Need::Variant
-        } else {
-            Need::Nightly
-        };
-        let needs = [Need::Docker, Need::Nomad, when];
-        let name = format!("applications::record::{}", case.name);
-        tests.push(Test::new(&name, &needs, move || record(case)));
-    }
+    tests.extend(CASES.iter().flat_map(tests_of));
     tests
+}
+
+fn tests_of(case: &'static Case) -> [Test; 3] {
+    let name = |module| format!("applications::{module}::{}", case.name);
+    let when = if case.name == LIVE {
+        Need::Variant
+    } else {
+        Need::Nightly
+    };
+    let needs = [Need::Docker, Need::Nomad, when];
+    [
+        Test::new(&name("recorded"), &[], move || {
+            assert_judged(case, &recordings::read(&file(case)))
+        }),
+        Test::new(&name("rewritten"), &[], move || {
+            comments_and_other_names_change_no_finding(case)
+        }),
+        Test::new(&name("record"), &needs, move || record(case)),
+    ]
 }
 
 pub(super) fn file(case: &Case) -> String {
