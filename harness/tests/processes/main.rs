@@ -6,6 +6,7 @@ mod evidence;
 mod faults;
 mod first_steps;
 mod fleet;
+mod full_disk;
 mod inventory;
 mod job_health;
 mod killed;
@@ -48,6 +49,7 @@ fn main() {
             faults::tests(),
             first_steps::tests(),
             fleet::tests(),
+            full_disk::tests(),
             inventory::tests(),
             job_health::tests(),
             killed::tests(),
@@ -145,8 +147,13 @@ impl Sandbox {
     /// Returns the command `rehearse` with the folders of this sandbox.
     fn rehearse(&self, args: &[&str]) -> tokio::process::Command {
         let mut command = tokio::process::Command::new(env!("CARGO_BIN_EXE_rehearse"));
+        command.args(args);
+        self.confined(command)
+    }
+
+    /// Gives the folders of this sandbox to a command that runs `rehearse`.
+    fn confined(&self, mut command: tokio::process::Command) -> tokio::process::Command {
         command
-            .args(args)
             .env("XDG_STATE_HOME", self.folder.path())
             .env("REHEARSE_TARGET", "process")
             .env("REHEARSE_ENGINE", "simulator")

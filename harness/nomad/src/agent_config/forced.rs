@@ -7,8 +7,8 @@ use serde_json::{Value, json};
 
 use super::hcl::Tree;
 use super::{
-    CLIENT_COMPUTE_MHZ, CLIENT_MEMORY_MB, ConfigError, FEWER_CORES, HTTP_CONNECTIONS_MAX,
-    SMALLER_CLIENTS, add_settings, companions, plain,
+    CLIENT_COMPUTE_MHZ, CLIENT_MEMORY_MB, ConfigError, DISK_NEVER_FULL, DISK_THRESHOLDS,
+    FEWER_CORES, HTTP_CONNECTIONS_MAX, SMALLER_CLIENTS, add_settings, companions, plain,
 };
 use crate::companion::Product;
 use crate::setting::SettingPath;
@@ -109,6 +109,9 @@ impl AdoptedAgent<'_> {
                 "the client would wait for services that are not here",
             ),
         ];
+        if self.spec.data_size.is_none() {
+            all.extend(DISK_THRESHOLDS.map(|key| (key, json!(DISK_NEVER_FULL), why)));
+        }
         for (key, total) in [
             ("client.reserved.cpu", CLIENT_COMPUTE_MHZ),
             ("client.reserved.memory", CLIENT_MEMORY_MB),

@@ -72,6 +72,13 @@ pub const CLIENT_CONSUL_TOKEN: &str = "client.template.use_client_consul_token";
 pub const DENIED_FINGERPRINTS: &str = "env_aws,env_azure,env_digitalocean,env_gce,consul,vault";
 /// Disk of one client in MiB.
 pub(crate) const CLIENT_DISK_MB: u32 = 20_480;
+/// Above these percentages, a client deletes an allocation with its logs as soon as its tasks have ended. Local clients
+/// get [`DISK_NEVER_FULL`], because they would measure the whole disk of this machine.
+const DISK_THRESHOLDS: [&str; 2] = [
+    "client.gc_disk_usage_threshold",
+    "client.gc_inode_usage_threshold",
+];
+const DISK_NEVER_FULL: u32 = 100;
 /// From this version on, Nomad ignores `client.disk_free_mb`, and prints a warning about it at each
 /// start.
 const DISK_FREE_IGNORED: Version = Version::new(1, 11, 1);
@@ -248,7 +255,7 @@ pub fn render_changed(
     file.agent(spec, agent);
     match agent.role {
         Role::Server => file.server(spec, plan, agent, secrets),
-        Role::Client => file.client(plan, agent),
+        Role::Client => file.client(spec, plan, agent),
     }
     file.security(spec, agent);
     add_settings(&mut file.tree, spec, agent, version)?;
@@ -411,7 +418,7 @@ impl File<'_> {
         self.number("autopilot.min_quorum", spec.servers.into());
     }
 
-    fn client(&mut self, plan: &[AgentPlan], agent: &AgentPlan) {
+    fn client(&mut self, spec: &ClusterSpec, plan: &[AgentPlan], agent: &AgentPlan) {
         let servers = plan
             .iter()
             .filter(|a| a.role == Role::Server && a.region == agent.region)
@@ -431,6 +438,11 @@ impl File<'_> {
         self.number("client.disk_total_mb", CLIENT_DISK_MB);
         if *self.version < DISK_FREE_IGNORED {
             self.number("client.disk_free_mb", CLIENT_DISK_MB);
+        }
+        if spec.data_size.is_none() {
+            for key in DISK_THRESHOLDS {
+                self.number(key, DISK_NEVER_FULL);
+            }
         }
         self.text("client.alloc_mounts_dir", ALLOC_MOUNTS_DIR);
         // Without containers, the driver `docker` would find this machine's own engine, and remove its

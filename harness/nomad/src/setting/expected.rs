@@ -159,6 +159,8 @@ pub const TABLE: &[ExpectedDifference] = &[
     entry("disable_update_check", Preset, PRESET),
     entry("enable_syslog", Preset, PRESET),
     entry("*.server_join", Preset, PRESET),
+    entry("client.gc_disk_usage_threshold", Preset, PRESET),
+    entry("client.gc_inode_usage_threshold", Preset, PRESET),
     entry("client.template.use_client_consul_token", Preset, PRESET),
     entry("consul.auto_advertise", Preset, PRESET),
     entry("consul.client_auto_join", Preset, PRESET),

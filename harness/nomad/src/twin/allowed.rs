@@ -61,8 +61,7 @@ pub(super) const ALLOWED: &[(Form, &str, &str)] = &[
     (Form::Flag, "client.", "disable_remote_exec nomad_service_discovery drain_on_shutdown.force \
         drain_on_shutdown.ignore_system_jobs"),
     (Form::Number, "client.", "network_speed cpu_total_compute memory_total_mb reserved.cpu reserved.memory \
-        reserved.disk gc_parallel_destroys gc_disk_usage_threshold gc_inode_usage_threshold gc_max_allocs \
-        node_max_allocs artifact.decompression_file_count_limit"),
+        reserved.disk gc_parallel_destroys gc_max_allocs node_max_allocs artifact.decompression_file_count_limit"),
     (Form::Duration, "client.", "max_kill_timeout gc_interval drain_on_shutdown.deadline"),
     (Form::Text, "client.", "node_class node_pool meta.* reserved.reserved_ports"),
     (Form::Duration, "client.artifact.", "gcs_timeout git_timeout hg_timeout http_read_timeout s3_timeout"),
