@@ -86,8 +86,9 @@ pub use rehearse_cluster::{
 #[cfg(feature = "testcontainers")]
 pub use rehearse_cluster::{dev_agent, testcontainers};
 #[doc(inline)]
+pub use rehearse_compare::Gate;
+#[doc(inline)]
 pub use rehearse_scenario::{
-    compare::Gate,
     fault::Fault,
     report::{Report, Verdict},
 };

@@ -3,10 +3,10 @@
 //! The runner's `hide.rs` removes them from reports.
 
 use rehearse_cluster::local::ClusterRequest;
+use rehearse_job::json::list;
 use rehearse_jobspec::jobspec::Values;
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::setting::is_secret_name;
-use rehearse_scenario::job::adapt::json::list;
 use serde_json::{Value, json};
 
 /// Adds all texts and numbers of a value.

@@ -6,6 +6,7 @@
 //!
 //! This crate does not depend on Docker, AWS or scenarios.
 
+pub mod accept;
 pub mod advisories;
 pub mod agent_config;
 pub mod cause_of_end;
@@ -23,13 +24,16 @@ pub mod interrupt;
 pub mod inventory;
 pub mod journal;
 pub mod listing;
+pub mod lists;
 pub mod load;
 pub mod measure;
+pub mod mutex;
 pub mod owner;
 pub mod poll;
 pub mod readable;
 pub mod relay;
 pub mod secrets;
+pub mod sentence;
 pub mod setting;
 pub mod slowness;
 pub mod spec;

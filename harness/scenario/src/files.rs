@@ -11,9 +11,9 @@ pub const PAGE: &str = "report.html";
 #[error("cannot write `{}`", path.display())]
 pub struct ReportFolderError {
     /// The file or folder.
-    pub(crate) path: PathBuf,
+    pub path: PathBuf,
     #[source]
-    pub(crate) source: io::Error,
+    pub source: io::Error,
 }
 
 /// Writes a file completely or not at all. Creates its folder if necessary.

@@ -4,25 +4,18 @@
 //!
 //! Clusters are used through the trait [`target::Target`], so the same scenario runs on Docker and on AWS.
 
-pub mod accept;
-pub mod compare;
 mod failure_kind;
 pub mod fault;
-mod files;
+pub mod files;
 pub mod grammar;
 pub mod guard;
 pub mod inventory;
-pub mod job;
 pub mod job_test;
-mod lists;
-pub mod mutex;
 pub mod pick;
-mod plural;
 pub mod probe;
 pub mod report;
 pub mod runner;
 pub mod scenario;
-mod sentence;
 pub mod shrink;
 pub mod soak;
 pub mod step;

@@ -2,8 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
+use rehearse_compare::{Comparison, ComparisonSide, Gate, Tolerances};
 use rehearse_nomad::exit::Exit;
-use rehearse_scenario::compare::{Comparison, ComparisonSide, Gate, Tolerances};
 use rehearse_scenario::report::Report;
 
 use super::test_host::print;

@@ -5,9 +5,9 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use rehearse_cluster::local::ClientData;
+use rehearse_job::adapt::{NomadVariables, ParsedJob};
+use rehearse_nomad::accept::{Acceptance, ConcernKind};
 use rehearse_nomad::spelling::suggest;
-use rehearse_scenario::accept::{Acceptance, ConcernKind};
-use rehearse_scenario::job::adapt::{NomadVariables, ParsedJob};
 
 use crate::Failure;
 use crate::deploy::launch::JobInputs;

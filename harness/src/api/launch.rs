@@ -5,15 +5,15 @@ use std::time::Instant;
 use futures::future::BoxFuture;
 use rehearse_cluster::Cluster;
 use rehearse_cluster::cluster::{ClusterInternals as _, disclose};
+use rehearse_job::JobName;
+use rehearse_job::adapt::FittedJob;
+use rehearse_job::json::text_or;
 use rehearse_nomad::client::cause::{self, EventOfTask as _};
 use rehearse_nomad::client::types::{AllocStub, ClientStatus, DeploymentStatus, TaskState};
 use rehearse_nomad::client::{Api, ApiError, DEFAULT_NAMESPACE};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::{self, PollError, PollOutcome, eventually};
 use rehearse_nomad::secrets::RunSecrets;
-use rehearse_scenario::job::JobName;
-use rehearse_scenario::job::adapt::FittedJob;
-use rehearse_scenario::job::adapt::json::text_or;
 use rehearse_scenario::report::Verdict;
 
 use super::deployment::{INTERVAL, JobVersion, failed, servers};

@@ -1,10 +1,10 @@
 //! Waits for the output of a task.
 
+use rehearse_job::json::{field_texts, list};
 use rehearse_nomad::client::ApiError;
 use rehearse_nomad::escape;
 use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::spelling::suggest;
-use rehearse_scenario::job::adapt::json::{field_texts, list};
 use rehearse_scenario::probe::output_in;
 
 use super::deployment::servers;

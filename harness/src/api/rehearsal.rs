@@ -8,7 +8,7 @@ use rehearse_cluster::local::folder_for_test;
 use rehearse_cluster::{Cluster, ClusterBuilder};
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::finding::RunFindingKind;
-use rehearse_scenario::job::{JobTestMode, ScenarioJobs, UserRequest};
+use rehearse_scenario::job_test::{JobTestMode, ScenarioJobs, UserRequest};
 use rehearse_scenario::report::{self, Report, Verdict};
 use rehearse_scenario::runner::{RunRequest, UserAgentConfig};
 use rehearse_scenario::scenario::JOB_TEMPLATE;

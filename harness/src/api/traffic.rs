@@ -5,7 +5,8 @@ use std::time::{Duration, Instant};
 
 use rehearse_cluster::cluster::{ClusterInternals as _, Listener};
 use rehearse_cluster::local::LocalCluster;
-use rehearse_scenario::job::{JobsAtStart, ScenarioJob, ScenarioJobs};
+use rehearse_job::ScenarioJob;
+use rehearse_scenario::job_test::{JobsAtStart, ScenarioJobs};
 use rehearse_scenario::runner::{BusyWatch, RunRequest, WatchedTraffic};
 use rehearse_scenario::workload::load_balancer;
 use tokio::net::TcpListener;

@@ -1,11 +1,11 @@
 //! Decides whether the allocations that a registration or a dispatch has started all work, and says why they do not.
 
+use rehearse_job::json::list;
 use rehearse_nomad::client::types::{AllocStub, JobStatus};
 use rehearse_nomad::client::{Api, ApiError};
 use rehearse_nomad::companion::{Companion, Product};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::PollOutcome;
-use rehearse_scenario::job::adapt::json::list;
 use rehearse_scenario::probe::health::{self, AllocationCheckStatus, AllocationHealth};
 use serde_json::Value;
 

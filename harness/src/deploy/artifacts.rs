@@ -3,8 +3,8 @@
 use std::path::Path;
 
 use rehearse_cluster::local::LocalCluster;
+use rehearse_job::adapt::FittedJob;
 use rehearse_nomad::causes::with_causes;
-use rehearse_scenario::job::adapt::FittedJob;
 use serde_json::Value;
 
 use super::UserJob;

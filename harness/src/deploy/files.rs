@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use futures::TryFutureExt as _;
 use futures::stream::{self, StreamExt as _};
 use rehearse_cluster::local::ClusterRequest;
+use rehearse_job::adapt::{self, ClusterFeatures, ClusterShape};
 use rehearse_jobspec::jobspec::releases::NEWEST;
 use rehearse_nomad::client::DEFAULT_NAMESPACE;
 use rehearse_nomad::listing::is_ignored;
@@ -13,7 +14,6 @@ use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::spec::{DEFAULT_DATACENTER, Role};
 use rehearse_nomad::spelling::suggest;
 use rehearse_plan::job_check::JobSourceText;
-use rehearse_scenario::job::adapt::{self, ClusterFeatures, ClusterShape};
 
 use super::launch::{self, JobCluster, JobInputs};
 use super::{FittedUserJob, JobValidation, UserJob, VariableRecipients, read_with};

@@ -2,14 +2,13 @@
 
 use std::time::Duration;
 
+use rehearse_job::adapt::{self, Assumption, ChangeKind, ClusterFeatures, FittedJob, JobChange};
+use rehearse_job::{JobSettingLocations, ScenarioJob};
 use rehearse_nomad::companion::Product;
 use rehearse_nomad::escape;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::secrets::RunSecrets;
-use rehearse_scenario::job::adapt::{
-    self, Assumption, ChangeKind, ClusterFeatures, FittedJob, JobChange,
-};
-use rehearse_scenario::job::{JobSettingLocations, ScenarioJob, ScenarioJobs};
+use rehearse_scenario::job_test::ScenarioJobs;
 use rehearse_scenario::runner::{self, RunRequest};
 
 use super::UserJob;

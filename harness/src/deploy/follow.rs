@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use rehearse_nomad::client::{Api, ApiError, Exchange, segment};
 use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::mutex::lock;
 use rehearse_nomad::poll::{self, PollOutcome};
-use rehearse_scenario::mutex::lock;
 use tokio::sync::Notify;
 
 use super::allocations;

@@ -2,10 +2,10 @@
 //! architecture that it can, also for an emulated client.
 
 use rehearse_cluster::local::LocalCluster;
+use rehearse_job::adapt::{self, Assumption, FittedJob, TaskImage, WithheldParts};
 use rehearse_jobspec::jobspec::Values;
 use rehearse_nomad::finding::RunFindingKind;
 use rehearse_nomad::spec::Pull;
-use rehearse_scenario::job::adapt::{self, Assumption, FittedJob, TaskImage, WithheldParts};
 use rehearse_scenario::runner::RunRequest;
 use rehearse_scenario::step::{Step, Submit};
 

@@ -6,7 +6,14 @@ use std::time::Duration;
 
 use rehearse_cluster::local::{ClientData, LocalCluster, clients_of_volumes};
 use rehearse_hcl::encoding;
+use rehearse_job::JobName;
+use rehearse_job::adapt::{
+    self, Assumption, ClusterFeatures, FittedJob, JobSettingPath, NomadVariables, ParsedJob,
+    ProductionFacts, WithheldParts,
+};
+use rehearse_job::json::{text, text_or};
 use rehearse_jobspec::jobspec::Values;
+use rehearse_nomad::accept::Criteria;
 use rehearse_nomad::client::types::{Job, JobRegistered};
 use rehearse_nomad::client::{Api, ApiError, Query};
 use rehearse_nomad::companion::Product;
@@ -16,12 +23,6 @@ use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::spec::Pull;
 use rehearse_nomad::target::Target as _;
 use rehearse_plan::job_check::unrendered;
-use rehearse_scenario::accept::Criteria;
-use rehearse_scenario::job::JobName;
-use rehearse_scenario::job::adapt::{
-    self, Assumption, ClusterFeatures, FittedJob, JobSettingPath, NomadVariables, ParsedJob,
-    ProductionFacts, WithheldParts,
-};
 use serde_json::Value;
 
 use super::allocations::companions_beside;
@@ -100,7 +101,7 @@ pub(crate) async fn namespaces(servers: &AgentDirectory) -> Result<BTreeSet<Stri
     let listed = servers.ask_leader(list).await?.value;
     Ok(listed
         .iter()
-        .map(|namespace| adapt::json::text(namespace, "Name").to_owned())
+        .map(|namespace| text(namespace, "Name").to_owned())
         .collect())
 }
 
@@ -333,7 +334,7 @@ pub(super) async fn provide_files(
 
 /// If a job was moved, its own namespace and the one in which it runs change places in its policy.
 fn for_namespace_here(rules: &str, job: &FittedJob) -> String {
-    let written = adapt::json::text_or(&job.written, "Namespace", job.namespace());
+    let written = text_or(&job.written, "Namespace", job.namespace());
     let [own, here] = [written, job.namespace()].map(|name| format!("namespace \"{name}\""));
     let parts: Vec<_> = rules
         .split(&own)

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_job::JobName;
+use rehearse_job::json::text;
 use rehearse_nomad::client::{Api, ApiError, Query};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::spelling::suggest;
-use rehearse_scenario::job::JobName;
-use rehearse_scenario::job::adapt::json::text;
 use serde_json::Value;
 
 use crate::failure::Failure;

@@ -2,9 +2,9 @@
 
 use regex::regex;
 use rehearse_cluster::engine::NomadCall;
+use rehearse_job::adapt::NomadReading;
 use rehearse_nomad::escape;
 use rehearse_plan::job_check::{FilePosition, JobFinding, JobFindingSeverity, JobFindingSubject};
-use rehearse_scenario::job::adapt::NomadReading;
 
 use super::UserJob;
 

@@ -1,8 +1,8 @@
 //! Puts the programs that a test has built into its job.
 
 use rehearse_cluster::local::LocalCluster;
+use rehearse_job::adapt::ParsedJob;
 use rehearse_nomad::causes::with_causes;
-use rehearse_scenario::job::adapt::ParsedJob;
 
 use super::UserJob;
 use crate::failure::Failure;

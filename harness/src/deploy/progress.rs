@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_job::json::list;
 use rehearse_nomad::client::cause;
 use rehearse_nomad::client::types::{
     AllocStub, ClientStatus, Deployment, DeploymentStatus, EvalStatus, Evaluation, Job,
     JobRegistered,
 };
-use rehearse_scenario::job::adapt::json::list;
 use serde_json::Value;
 
 const NONE_RUNS: &str = "none of its allocations is running";

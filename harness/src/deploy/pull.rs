@@ -4,10 +4,10 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use rehearse_cluster::docker::{DockerError, DockerErrorKind, ImageFacts, RegistryLogin};
+use rehearse_job::adapt::{self, ClusterFeatures, TaskImage};
 use rehearse_nomad::escape;
+use rehearse_nomad::mutex::lock;
 use rehearse_nomad::spec::Pull;
-use rehearse_scenario::job::adapt::{self, ClusterFeatures, TaskImage};
-use rehearse_scenario::mutex::lock;
 use tokio::sync::OnceCell;
 
 use super::launch::JobCluster;

@@ -3,10 +3,10 @@
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
 use rehearse_cluster::engine::{EngineKind, EngineRequest, NomadAnswer, NomadCall, NomadCommand};
 use rehearse_cluster::local::{ClusterRequest, LocalCluster};
+use rehearse_job::adapt::{ClusterFeatures, NomadReading, ParsedJob};
+use rehearse_job::json::list;
 use rehearse_jobspec::jobspec::Values;
 use rehearse_nomad::environment::Environment;
-use rehearse_scenario::job::adapt::json::list;
-use rehearse_scenario::job::adapt::{ClusterFeatures, NomadReading, ParsedJob};
 use semver::Version;
 use serde_json::{Value, json};
 

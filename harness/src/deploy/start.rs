@@ -4,9 +4,9 @@ use std::time::{Duration, Instant};
 
 use futures::stream::{self, StreamExt as _};
 use rehearse_cluster::local::LocalCluster;
+use rehearse_job::JobName;
 use rehearse_nomad::escape;
 use rehearse_nomad::secrets::RunSecrets;
-use rehearse_scenario::job::JobName;
 
 use super::files::{PARALLEL, UserJobFiles};
 use super::launch::{self, JobCluster};

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
+use rehearse_job::JobName;
+use rehearse_job::adapt::JobDifference;
+use rehearse_nomad::accept::{ConcernKind, Criteria, withholds_pass};
 use rehearse_nomad::escape;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
-use rehearse_scenario::accept::{ConcernKind, Criteria, withholds_pass};
-use rehearse_scenario::job::JobName;
-use rehearse_scenario::job::adapt::JobDifference;
 use rehearse_scenario::report::Verdict;
 use serde::{Serialize, Serializer};
 

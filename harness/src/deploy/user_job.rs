@@ -6,6 +6,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use rehearse_cluster::engine::{DEFAULT_VERSION, release};
+use rehearse_job::JobSettingLocations;
+use rehearse_job::adapt::{JobProfile, NomadReading, ParsedJobFile};
 use rehearse_jobspec::jobspec::{Problem, Values, ValuesFile};
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::secrets::RunSecrets;
@@ -14,8 +16,6 @@ use rehearse_plan::job_check::{
     self, CheckOptions, JobFinding, JobFindingSeverity, JobFindingSubject, JobSourceText,
     unrendered,
 };
-use rehearse_scenario::job::JobSettingLocations;
-use rehearse_scenario::job::adapt::{JobProfile, NomadReading, ParsedJobFile};
 use semver::Version;
 
 use super::launch::JobInputs;

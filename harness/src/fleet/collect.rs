@@ -10,8 +10,8 @@ use rehearse_nomad::client::{Api, ApiError, Stream};
 use rehearse_nomad::interrupt::Interrupt;
 use rehearse_nomad::poll;
 use rehearse_nomad::timeline::Timeline;
+use rehearse_scenario::files::{PAGE, write_whole};
 use rehearse_scenario::report::{self, Report, Verdict};
-use rehearse_scenario::runner::{PAGE, write_whole};
 
 use super::job::{self, FleetJob, REPORTS};
 use super::share::Rest;

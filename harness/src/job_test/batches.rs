@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use rehearse_cluster::docker::probe::EngineReport;
-use rehearse_scenario::job::adapt::JobProfile;
+use rehearse_job::adapt::JobProfile;
 
 use crate::failure::Failure;
 

@@ -8,7 +8,8 @@ use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::poll::{self, PollOutcome};
 use rehearse_nomad::target::Target;
-use rehearse_scenario::job::{JobsAtStart, ScenarioJobs};
+use rehearse_scenario::job_test::{JobsAtStart, ScenarioJobs};
+use rehearse_scenario::probe::own_services::require_open_ports;
 use rehearse_scenario::report::{Report, Verdict};
 use rehearse_scenario::scenario::Scenario;
 use rehearse_scenario::step::Step;
@@ -168,7 +169,7 @@ impl RunningJobs {
                     .ask(|api| async move { api.stop_job(id, false).await })
                     .await;
             } else {
-                job.require_open_ports(&agents).await;
+                require_open_ports(job, &agents).await;
             }
         }
         self.scenario_jobs

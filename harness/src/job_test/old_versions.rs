@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use rehearse_scenario::accept::Criteria;
-use rehearse_scenario::job::adapt::JobSettingPath;
-use rehearse_scenario::job::adapt::json::text_or;
-use rehearse_scenario::job::{OldVersionUse, ScenarioJobs};
+use rehearse_job::OldVersionUse;
+use rehearse_job::adapt::JobSettingPath;
+use rehearse_job::json::text_or;
+use rehearse_nomad::accept::Criteria;
+use rehearse_scenario::job_test::ScenarioJobs;
 use serde_json::{Value, json};
 
 use super::since::Since;

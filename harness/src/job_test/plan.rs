@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_job::StoppedGroups;
+use rehearse_job::adapt::JobProfile;
 use rehearse_nomad::target::Target;
-use rehearse_scenario::job::adapt::JobProfile;
-use rehearse_scenario::job::{JobTestMode, ScenarioJobs, StoppedGroups};
+use rehearse_scenario::job_test::{JobTestMode, ScenarioJobs};
 use rehearse_scenario::scenario::{
     APP_SCENARIOS, JOB_RESTART, JOB_ROLLOUT, JOB_START, JOB_STOP, JOB_TEMPLATE, LEADER_FAILOVER,
 };

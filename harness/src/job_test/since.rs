@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use rehearse_cluster::local::ClusterRequest;
+use rehearse_job::adapt::{JobProfile, Substitute};
+use rehearse_job::json::{all_tasks, list};
 use rehearse_jobspec::jobspec::Values;
+use rehearse_nomad::accept::{Acceptance, Criteria};
 use rehearse_nomad::escape;
 use rehearse_nomad::spelling::suggest;
 use rehearse_plan::job_check::{JobSourceText, is_job_file};
-use rehearse_scenario::accept::{Acceptance, Criteria};
-use rehearse_scenario::job::adapt::json::{all_tasks, list};
-use rehearse_scenario::job::adapt::{JobProfile, Substitute};
 use serde_json::{Value, json};
 
 use super::JobsUnderTest;

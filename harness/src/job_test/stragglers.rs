@@ -6,7 +6,7 @@ use std::sync::Mutex;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use rehearse_cluster::local::LocalCluster;
-use rehearse_scenario::mutex::lock;
+use rehearse_nomad::mutex::lock;
 use rehearse_scenario::report::Report;
 use rehearse_scenario::runner::{self, RunRequest};
 use rehearse_scenario::scenario::Scenario;

@@ -8,15 +8,16 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use rehearse_cluster::local::{ClusterRequest, JobNetwork, LocalCluster};
+use rehearse_job::adapt::{Assumption, ChangeKind};
+use rehearse_job::json::list;
 use rehearse_nomad::client::cause;
 use rehearse_nomad::client::types::AllocStub;
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::escape;
+use rehearse_nomad::mutex::lock;
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::spec::{AgentName, ClusterSpec, Role};
 use rehearse_nomad::spelling::suggest;
-use rehearse_scenario::job::adapt::{Assumption, ChangeKind, json};
-use rehearse_scenario::mutex::lock;
 use serde_json::json;
 
 use super::JobsUnderTest;
@@ -303,7 +304,7 @@ fn pinned(
         }
     }
 
-    let mut constraints = json::list(&job.fitted.job, "Constraints").to_vec();
+    let mut constraints = list(&job.fitted.job, "Constraints").to_vec();
     constraints
         .push(json!({ "LTarget": "${node.unique.name}", "Operand": "=", "RTarget": client }));
     job.fitted.job["Constraints"] = constraints.into();

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use rehearse_scenario::job::adapt::json::{list, text};
+use rehearse_job::json::{list, text};
 use reqwest::Url;
 
 use super::JobsUnderTest;

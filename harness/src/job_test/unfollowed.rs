@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use regex::regex;
+use rehearse_job::adapt::JobSettingPath;
 use rehearse_jobspec::jobspec::Values;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::listing::{self, ListingDepth};
 use rehearse_plan::job_check::{is_job_file, searchable_text};
-use rehearse_scenario::job::adapt::JobSettingPath;
 use serde_json::Value;
 
 use super::JobsUnderTest;

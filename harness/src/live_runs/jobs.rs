@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use rehearse_job::JobName;
+use rehearse_job::json::list;
 use rehearse_live::attach::{AttachError, TaskPorts};
 use rehearse_nomad::client::types::DeploymentStatus;
 use rehearse_nomad::client::{ApiError, Query, cause, segment};
 use rehearse_nomad::escape;
 use rehearse_scenario::guard::listed;
-use rehearse_scenario::job::JobName;
-use rehearse_scenario::job::adapt::json::list;
 use rehearse_scenario::probe::{Condition, DeploymentProbe};
 use rehearse_scenario::scenario::is_built_in_job;
 use rehearse_scenario::step::{PromoteWhenHealthy, Register, Step, Submit};

@@ -179,7 +179,7 @@ impl LiveSession<'_> {
                 plans: shown.collect(),
             };
             stored.insert(json!(dry_run.command).to_string(), dry_run);
-            rehearse_scenario::runner::write_whole(
+            rehearse_scenario::files::write_whole(
                 &file,
                 &rehearse_scenario::report::to_json(&stored),
             )
@@ -210,8 +210,8 @@ impl LiveSession<'_> {
 
 #[cfg(test)]
 mod tests {
+    use rehearse_job::JobName;
     use rehearse_scenario::guard::DryRunLimits;
-    use rehearse_scenario::job::JobName;
 
     use super::*;
 

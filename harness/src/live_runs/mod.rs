@@ -21,6 +21,7 @@ use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use rehearse_job::JobName;
 use rehearse_live::attach::{
     AttachError, AttachedCluster, AttachedMachines, DiscoveredCluster, LiveClusterFolder,
     ReadableCluster,
@@ -39,7 +40,7 @@ use rehearse_scenario::guard::{
     ChangesToUndo, ClusterHealth, ExistingJobs, LEASE, Lease, LeaseError, LeasePurpose,
     LiveRunGuard,
 };
-use rehearse_scenario::job::{JobName, ScenarioJobs};
+use rehearse_scenario::job_test::ScenarioJobs;
 use rehearse_scenario::{inventory, runner};
 
 pub use self::heal::{
@@ -246,7 +247,7 @@ impl<'a> LiveSession<'a> {
 
     /// Writes the cluster's inventory into a report directory, and returns its file.
     pub fn store_inventory(&self, reports: &Path, secrets: RunSecrets) -> Result<PathBuf, Failure> {
-        let stored = runner::store_inventory(self.inventory.clone(), reports, secrets);
+        let stored = rehearse_compare::store_inventory(self.inventory.clone(), reports, secrets);
         Ok(stored.map_err(Failure::environment)?.file.into())
     }
 

@@ -2,11 +2,11 @@
 
 use std::path::Path;
 
+use rehearse_compare::ComparisonSide;
+use rehearse_compare::matrix::{CellReport, MatrixReport};
 use rehearse_nomad::timeline::TimelineRecorder;
-use rehearse_scenario::compare::ComparisonSide;
-use rehearse_scenario::compare::matrix::{CellReport, MatrixReport};
+use rehearse_scenario::files;
 use rehearse_scenario::report::{self, Report, Verdict};
-use rehearse_scenario::runner;
 use rehearse_scenario::scenario::Scenario;
 use serde::de::DeserializeOwned;
 
@@ -41,7 +41,7 @@ pub fn merge(cells: &[MatrixCell], reports: &Path) -> Result<MatrixReport, Failu
         ("summary.md", matrix.markdown()),
         ("index.html", matrix.html()),
     ] {
-        runner::write_whole(&reports.join(name), &text).map_err(Failure::environment)?;
+        files::write_whole(&reports.join(name), &text).map_err(Failure::environment)?;
     }
     Ok(matrix)
 }

@@ -9,9 +9,9 @@ use hcl_edit::Span as _;
 use hcl_edit::expr::{Expression, ObjectKey};
 use hcl_edit::structure::{Attribute, Block, Body, Structure};
 use rehearse_cluster::engine::release;
+use rehearse_nomad::accept::Acceptance;
 use rehearse_nomad::escape;
 use rehearse_nomad::spec::Arch;
-use rehearse_scenario::accept::Acceptance;
 use semver::Version;
 
 use super::{CellTrigger, Group, MatrixCell, expand};

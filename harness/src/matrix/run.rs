@@ -8,7 +8,7 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use rehearse_nomad::escape;
 use rehearse_nomad::interrupt::Interrupt;
-use rehearse_scenario::runner;
+use rehearse_scenario::files;
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::Command;
@@ -159,7 +159,7 @@ impl MatrixCell {
             has_passed: status.success(),
             error,
         };
-        runner::write_whole(
+        files::write_whole(
             &folder.join(RECEIPT),
             &rehearse_scenario::report::to_json(&receipt),
         )

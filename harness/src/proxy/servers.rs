@@ -39,7 +39,7 @@ impl Servers {
     /// Completes when a server reaches no leader any more, but another one does.
     pub fn given_up(&self, server: &AgentWithApi) -> Shared<Watch> {
         let name = &server.info.name;
-        let mut watches = rehearse_scenario::mutex::lock(&self.watches);
+        let mut watches = rehearse_nomad::mutex::lock(&self.watches);
         let running = watches.get(name).and_then(WeakShared::upgrade);
         if let Some(watch) = running.filter(|watch| watch.peek().is_none()) {
             return watch;

@@ -30,7 +30,7 @@ use rehearse_nomad::finding::FileLocation;
 use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_nomad::target::{AgentInfo, Target};
 use rehearse_scenario::fault::Fault;
-use rehearse_scenario::job::JobTestMode;
+use rehearse_scenario::job_test::JobTestMode;
 use rehearse_scenario::report::{Report, Verdict};
 use rehearse_scenario::runner::ReportFolder;
 use rehearse_scenario::scenario::{self, Scenario, ScenarioSource};

@@ -2,8 +2,8 @@
 
 use rehearse_cluster::engine::EngineRequest;
 use rehearse_cluster::local::LocalCluster;
-use rehearse_scenario::job::JobTestMode;
-use rehearse_scenario::mutex::lock;
+use rehearse_nomad::mutex::lock;
+use rehearse_scenario::job_test::JobTestMode;
 use rehearse_scenario::report::Report;
 use serde_json::Value;
 

@@ -7,19 +7,20 @@ use std::sync::{Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 use std::{fs, io};
 
+use rehearse_compare::LastResults;
+use rehearse_nomad::accept::Criteria;
 use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::finding::RunFindingKind;
+use rehearse_nomad::mutex::lock;
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::timeline::TimelineRecorder;
 use rehearse_plan::lists::{grouped, joined};
-use rehearse_scenario::accept::Criteria;
-use rehearse_scenario::compare::LastResults;
-use rehearse_scenario::job::JobTestMode;
+use rehearse_scenario::files::{PAGE, ReportFolderError, write_whole};
+use rehearse_scenario::job_test::JobTestMode;
 use rehearse_scenario::job_test::report::{JobOutcomes, JobTestTable};
-use rehearse_scenario::mutex::lock;
 use rehearse_scenario::report::{self, Report, Verdict};
-use rehearse_scenario::runner::{self, CurrentRuns, PAGE};
+use rehearse_scenario::runner::CurrentRuns;
 
 use super::ScenarioRun;
 use crate::failure::Failure;
@@ -86,7 +87,7 @@ pub struct RunsSummary {
     /// One for every planned run.
     pub reports: Vec<Report>,
     /// The summary page, or why the files could not be written.
-    pub page: Result<PathBuf, runner::ReportFolderError>,
+    pub page: Result<PathBuf, ReportFolderError>,
     /// The result of the command.
     pub verdict: Verdict,
     pub exit: Exit,
@@ -334,7 +335,7 @@ impl Reporter {
         verdict: Verdict,
         reports: &[Report],
         jobs: &JobOutcomes,
-    ) -> Result<(), runner::ReportFolderError> {
+    ) -> Result<(), ReportFolderError> {
         let results = Results {
             verdict,
             reports,
@@ -346,7 +347,7 @@ impl Reporter {
         drop(planned);
 
         for (name, text) in FILES {
-            runner::write_whole(&self.folder.join(name), &text(self, &results))?;
+            write_whole(&self.folder.join(name), &text(self, &results))?;
         }
         Ok(())
     }

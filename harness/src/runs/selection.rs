@@ -5,7 +5,7 @@ use std::path::Path;
 
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::escape;
-use rehearse_scenario::job::JobTestMode;
+use rehearse_scenario::job_test::JobTestMode;
 use rehearse_scenario::scenario::{self, ParsedScript, Scenario, ScenarioProblem, ScenarioSource};
 
 use super::SCENARIO_FOLDER;

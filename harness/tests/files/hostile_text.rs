@@ -4,9 +4,9 @@
 use std::path::Path;
 use std::process::Command;
 
+use rehearse_compare::{Comparison, ComparisonSide, Gate, Tolerances};
 use rehearse_nomad::finding::RunFindingKind;
 use rehearse_nomad::timeline::Timeline;
-use rehearse_scenario::compare::{Comparison, ComparisonSide, Gate, Tolerances};
 use rehearse_scenario::report::{self, Report};
 use serde_json::{Value, json};
 

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use rehearse_scenario::job::adapt::ParsedJob;
+use rehearse_job::adapt::ParsedJob;
 use serde_json::json;
 
 use crate::lint::{edited, edits, findings};

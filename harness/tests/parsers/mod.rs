@@ -7,11 +7,11 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use nomad_harness::{matrix, settings};
+use rehearse_compare::{Comparison, ComparisonSide, Gate, Tolerances};
 use rehearse_hcl::duration;
 use rehearse_plan::aws::{AwsCluster, MergedAgentConfig};
 use rehearse_plan::job_check::{self, CheckOptions};
 use rehearse_plan::lint;
-use rehearse_scenario::compare::{Comparison, ComparisonSide, Gate, Tolerances};
 use rehearse_scenario::scenario;
 use rehearse_terraform::VariableInputs;
 

@@ -6,11 +6,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures::{FutureExt as _, StreamExt as _};
 use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::mutex::lock;
 use rehearse_nomad::poll::rest;
 use rehearse_nomad::relay::Relay;
 use rehearse_tools::relay::STDIO;
@@ -125,10 +126,6 @@ async fn start_thread() -> io::Result<(Handle, oneshot::Sender<()>)> {
         }
     })?;
     Ok((handle.await.map_err(io::Error::other)??, lifeline))
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// The command in the relay's container that carries all connections. One for each would take 100 ms to start.

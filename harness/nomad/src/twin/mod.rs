@@ -32,6 +32,7 @@ use self::room::LargerClients;
 use self::settings::AgentCopy;
 use crate::client::Api;
 use crate::escape;
+use crate::lists::counted;
 use crate::spec::{AgentName, ClusterSpec, DEFAULT_DATACENTER, Role};
 
 type AgentSettings = BTreeMap<AgentName, BTreeMap<String, String>>;
@@ -285,10 +286,6 @@ impl Twin {
             listed(&names)
         ))
     }
-}
-
-fn counted(count: usize, noun: &str) -> String {
-    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
 #[cfg(test)]

@@ -4,11 +4,11 @@
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD as BASE64;
 use rehearse_nomad::client::types::MemberStatus;
+use rehearse_nomad::lists::counted;
 use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_nomad::target::{Capability, ControlError, Target};
 
 use super::{Effect, FaultWord, Victims, failure};
-use crate::plural::counted;
 
 pub(super) const WORD: FaultWord = FaultWord {
     name: "wrong-gossip-key",

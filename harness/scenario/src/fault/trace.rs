@@ -1,11 +1,11 @@
 //! Evidence that a fault is active: whether it has an effect, and the words for the report.
 
 use futures::future::BoxFuture;
+use rehearse_nomad::lists::joined_if_any;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{AgentState, Target};
 
 use super::Fault;
-use crate::lists::joined_if_any;
 
 /// Prints how many packets the kernel dropped in the agent's network.
 const COUNT_DROPPED_PACKETS: [&str; 3] = ["/usr/local/bin/rehearse-agent", "net", "dropped"];

@@ -2,14 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rehearse_job::JobName;
 use rehearse_nomad::client::types::{AllocStub, Deployment, Job, JobStatus, NodeStub};
 use rehearse_nomad::client::{Api, ApiError, Query};
+use rehearse_nomad::lists::first_few;
 use rehearse_nomad::owner::now_secs;
 use rehearse_nomad::spec::AgentName;
 use serde::de::DeserializeOwned;
-
-use crate::job::JobName;
-use crate::lists::first_few;
 
 /// A task that has been restarted this often, and whose allocation has changed within so many seconds, keeps crashing.
 const CRASHES: (u64, u64) = (2, 120);

@@ -9,6 +9,7 @@ use std::time::Duration;
 use futures::future::select_ok;
 use rehearse_nomad::client::{Api, ApiError, Exchange, Query};
 use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::mutex::lock;
 use rehearse_nomad::owner::OwnerProcess;
 use rehearse_nomad::poll;
 use serde::{Deserialize, Serialize};
@@ -17,7 +18,6 @@ use time::OffsetDateTime;
 use time::format_description::well_known::Rfc2822;
 
 use super::ChangesToUndo;
-use crate::mutex::lock;
 
 /// Its path in the namespace `default`.
 pub const LEASE: &str = "rehearse/lease";

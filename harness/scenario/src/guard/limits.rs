@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_job::JobName;
 use rehearse_nomad::client::types::JobStatus;
 use rehearse_nomad::directory::MaybeStale;
 use rehearse_nomad::poll::{self, PollOutcome};
@@ -10,7 +11,6 @@ use rehearse_nomad::target::Target;
 
 use super::{ExistingJobs, HEALTHY_WITHIN, INTERVAL, LiveRunGuard, RESPONSE_WITHIN, listed};
 use crate::fault::Fault;
-use crate::job::JobName;
 use crate::probe::Condition;
 use crate::probe::look::answer;
 use crate::step::{Step, StepContext, StepError};

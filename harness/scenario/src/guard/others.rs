@@ -4,13 +4,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use rehearse_job::JobName;
 use rehearse_nomad::client::types::{AllocStub, ClientStatus, DesiredStatus, TaskStatus};
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
+use rehearse_nomad::lists::counted;
 use rehearse_nomad::spec::AgentName;
 
 use super::existing_jobs::{CountedJob, ExistingJobs, listed};
-use crate::job::JobName;
-use crate::plural::counted;
 
 /// A longer time without an answer is mentioned.
 const UNSEEN_MAX: Duration = Duration::from_secs(10);

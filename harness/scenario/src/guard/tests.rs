@@ -3,6 +3,7 @@
 use futures::future::join_all;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
+use rehearse_job::JobName;
 use rehearse_nomad::client::Api;
 use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::{AgentState, Target as _};
@@ -11,7 +12,6 @@ use rehearse_nomad::timeline::TimelineRecorder;
 use super::*;
 use crate::fake::{self, Defects, FakeTarget, Live};
 use crate::fault::Fault;
-use crate::job::JobName;
 use crate::pick::AgentSelector;
 use crate::probe::{Condition, DrainedProbe};
 use crate::step::inputs::StepInputs;

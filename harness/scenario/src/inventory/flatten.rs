@@ -7,10 +7,10 @@ use serde_json::{Value, json};
 use super::Settings;
 
 /// The value of a named object itself, so that one that is missing is a single difference.
-pub(crate) const PRESENT: &str = "present";
+pub const PRESENT: &str = "present";
 
 /// Returns the settings of an agent's `config` and its node, without those that a `Configuration` has.
-pub(crate) fn of_machine(mut config: Value, mut node: Value, storage: ValueStorage) -> Settings {
+pub fn of_machine(mut config: Value, mut node: Value, storage: ValueStorage) -> Settings {
     let mut version = config["Version"]["Version"].clone();
     if version.is_null() {
         version = node["Attributes"]["nomad.version"].clone();
@@ -36,7 +36,7 @@ pub(crate) fn of_machine(mut config: Value, mut node: Value, storage: ValueStora
     )
 }
 
-pub(crate) fn flatten(parts: &Value, storage: ValueStorage) -> Settings {
+pub fn flatten(parts: &Value, storage: ValueStorage) -> Settings {
     let mut settings = Settings::new();
     for (name, part) in parts.as_object().into_iter().flatten() {
         add(

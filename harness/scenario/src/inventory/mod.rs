@@ -4,7 +4,7 @@
 //! The keys of its `configuration` have their names from configuration files. All others are named as in the API, so a
 //! new setting of Nomad needs no change here.
 
-pub(crate) mod flatten;
+pub mod flatten;
 mod read;
 mod summary;
 mod target;

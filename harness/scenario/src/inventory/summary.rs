@@ -5,13 +5,13 @@ use std::path::Path;
 
 use rehearse_nomad::finding::{RunFindingKind, RunFindingSubject};
 use rehearse_nomad::inventory::{Inventory, NodeGroupStates};
+use rehearse_nomad::lists::counted;
+use rehearse_nomad::lists::first_few;
 use rehearse_nomad::readable::MachinesWithoutAgent;
 use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::EngineInfo;
 use serde::Serialize;
 
-use crate::lists::first_few;
-use crate::plural::counted;
 use crate::report::Verdict;
 
 /// How many entries of a list the text shows.
@@ -45,7 +45,7 @@ struct Gap {
 }
 
 impl InventorySummary {
-    pub(crate) fn of(inventory: &Inventory, file: &Path) -> Self {
+    pub fn of(inventory: &Inventory, file: &Path) -> Self {
         let details = inventory.details.as_ref();
         let down = details.iter().flat_map(|details| &details.down);
         let nodes = details.map(|details| details.nodes.clone());

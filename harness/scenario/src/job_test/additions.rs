@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use rehearse_job::ScenarioJob;
 use rehearse_nomad::spec::Role;
 
 use super::JobKind;
 use super::replacement::{Impact, Replacement, SAMPLE_JOB, SAMPLE_JOB_V2, is_sample_load, submits};
 use crate::fault::Fault;
-use crate::job::{JobsAtStart, ScenarioJob, ScenarioJobs};
+use crate::job_test::{JobsAtStart, ScenarioJobs};
 use crate::pick::AgentSelector;
 use crate::probe::{AnswersProbe, Condition, OwnJobProbe};
 use crate::scenario::{JOB_RESTART, JOB_START, JOB_STOP, JOB_TEMPLATE, Scenario};
@@ -217,7 +218,7 @@ fn start_only(
 
 fn register_batch_jobs(scenario_jobs: &ScenarioJobs) -> Vec<Step> {
     let jobs = scenario_jobs.jobs.iter().filter(|job| !job.is_service());
-    jobs.map(ScenarioJob::register).collect()
+    jobs.map(super::register).collect()
 }
 
 fn run_batch_jobs(scenario_jobs: &ScenarioJobs, must_end: bool, grace: Duration) -> Vec<Step> {

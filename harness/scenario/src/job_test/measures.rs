@@ -3,7 +3,7 @@
 use rehearse_nomad::measure::Measure;
 
 use super::as_word;
-use crate::job::ScenarioJobs;
+use crate::job_test::ScenarioJobs;
 use crate::scenario::Scenario;
 use crate::step::{Expect, Step, WatchRollout};
 use crate::workload::rollout::{HEALTHY_LEAST, REPLACING_MOST};

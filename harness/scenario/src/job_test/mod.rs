@@ -12,13 +12,15 @@ pub(crate) mod diagnosis;
 mod measures;
 mod replacement;
 pub mod report;
+mod scenario_jobs;
 #[cfg(test)]
 mod tests;
 
+use rehearse_job::{JobKind, ScenarioJob, as_word};
 use serde_json::json;
 
 use self::replacement::SAMPLE_JOB;
-use crate::job::{JobKind, ScenarioJob, ScenarioJobs, as_word};
+pub use self::scenario_jobs::{JobTestMode, JobsAtStart, ScenarioJobs, UserRequest};
 use crate::scenario::Scenario;
 use crate::step::{Register, Step, all_steps};
 
@@ -91,30 +93,22 @@ impl ScenarioJobs {
     }
 }
 
-impl ScenarioJob {
-    /// From now on, the ports without a check that answer must keep doing so.
-    pub async fn require_open_ports(&mut self, agents: &rehearse_nomad::directory::AgentDirectory) {
-        for endpoint in self
-            .endpoints
-            .iter_mut()
-            .filter(|endpoint| endpoint.is_optional)
-        {
-            endpoint.is_optional = !crate::probe::own_services::is_open(agents, endpoint).await;
-        }
-    }
+/// Returns the step that registers the first version of a job.
+fn register(own: &ScenarioJob) -> Step {
+    Step::Register(Register {
+        id: own.id.clone(),
+        job: own.first.job.clone(),
+    })
+}
 
-    /// Returns the step that registers its first version.
-    fn register(&self) -> Step {
-        let (id, job) = (self.id.clone(), self.first.job.clone());
-        Step::Register(Register { id, job })
+/// Returns the step that begins the rollout of a job.
+fn update(own: &ScenarioJob) -> Step {
+    let mut job = own.last().job.clone();
+    if own.next.is_none() {
+        job["Meta"]["rehearse_rollout"] = json!("2");
     }
-
-    /// Returns the step that begins its rollout.
-    fn update(&self) -> Step {
-        let (id, mut job) = (self.id.clone(), self.last().job.clone());
-        if self.next.is_none() {
-            job["Meta"]["rehearse_rollout"] = json!("2");
-        }
-        Step::Register(Register { id, job })
-    }
+    Step::Register(Register {
+        id: own.id.clone(),
+        job,
+    })
 }

@@ -3,15 +3,16 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use rehearse_job::http_check::PortCheck;
+use rehearse_job::json::{count, field_texts};
+use rehearse_job::{ScenarioJob, ServiceEndpoint, StoppedGroups};
 use rehearse_nomad::client;
 use rehearse_nomad::client::types::DeploymentStatus;
 use serde_json::json;
 
 use super::additions::{expect, side_by_side};
 use super::as_word;
-use crate::job::adapt::json::{count, field_texts};
-use crate::job::http_check::PortCheck;
-use crate::job::{ScenarioJob, ScenarioJobs, ServiceEndpoint, StoppedGroups};
+use crate::job_test::ScenarioJobs;
 use crate::pick::AgentSelector;
 use crate::probe::{Condition, OtherJob, OwnJobProbe};
 use crate::step::{
@@ -235,7 +236,7 @@ impl<'a> Replacement<'a> {
     fn register(&mut self) -> Vec<Step> {
         (self.is_submitted, self.is_updated) = (true, false);
         self.sample_version = Some("1");
-        self.jobs.iter().map(|job| job.register()).collect()
+        self.jobs.iter().map(|job| super::register(job)).collect()
     }
 
     /// Returns how much longer than the sample service the jobs may take. With `are_starting`, that is as long as Nomad
@@ -270,11 +271,7 @@ impl<'a> Replacement<'a> {
     fn update(&mut self) -> Vec<Step> {
         self.is_updated = true;
         self.sample_version = Some("2");
-        let mut steps: Vec<Step> = self
-            .scenario_jobs
-            .updated()
-            .map(ScenarioJob::update)
-            .collect();
+        let mut steps: Vec<Step> = self.scenario_jobs.updated().map(super::update).collect();
         for job in self.scenario_jobs.updated() {
             if job.has_canaries_to_promote() {
                 steps.push(Step::PromoteWhenHealthy(PromoteWhenHealthy {

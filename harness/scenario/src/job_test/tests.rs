@@ -7,13 +7,13 @@ use rand::SeedableRng as _;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
 use regex::Regex;
+use rehearse_job::http_check::{HttpCheck, PortCheck};
 use serde_json::Value;
 
 use super::replacement::SAMPLE_JOB;
 use super::*;
 use crate::grammar::{ArgumentPresence, ArgumentSyntax, ArgumentType, Keyword};
-use crate::job::UserRequest;
-use crate::job::http_check::{HttpCheck, PortCheck};
+use crate::job_test::UserRequest;
 use crate::pick::AgentSelector;
 use crate::probe::{Condition, PROBES};
 use crate::scenario::{Scenario, built_in_scripts};

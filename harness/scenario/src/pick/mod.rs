@@ -12,13 +12,13 @@ use rand::seq::{IndexedRandom, SliceRandom};
 use rehearse_nomad::client::{Api, ApiError, SERVER_HOLD};
 use rehearse_nomad::companion::Product;
 use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::lists::{joined, quoted};
 use rehearse_nomad::poll::{self, PollError};
 use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_nomad::target::Capability;
 use serde::{Deserialize, Serialize};
 
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword, KeywordArguments};
-use crate::lists::{joined, quoted};
 use crate::probe::leader;
 
 pub use self::location::{ClusterLocations, ClusterZones, LocationKind};

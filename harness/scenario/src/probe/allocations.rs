@@ -6,6 +6,8 @@ use async_trait::async_trait;
 use rehearse_nomad::client::cause;
 use rehearse_nomad::client::types::{AllocStub, ClientStatus, Evaluation, TaskState};
 use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::lists::counted;
+use rehearse_nomad::lists::{joined, tally};
 use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::spec::AgentName;
 use serde::Serialize;
@@ -15,8 +17,6 @@ use super::other_job::SAMPLE_COUNT;
 use super::{Condition, CountBound, OtherJob, OwnJobProbe, Probe, deployment};
 use crate::fault::Fault;
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
-use crate::lists::{joined, tally};
-use crate::plural::counted;
 use crate::probe::look::answer;
 use crate::step::StepContext;
 

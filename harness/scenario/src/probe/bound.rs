@@ -2,10 +2,10 @@
 
 use std::fmt;
 
+use rehearse_nomad::lists::counted;
 use serde::Serialize;
 
 use crate::grammar::{ArgumentSyntax, ArgumentType, KeywordArguments};
-use crate::plural::counted;
 
 const AT_LEAST: &str = "at_least";
 const AT_MOST: &str = "at_most";

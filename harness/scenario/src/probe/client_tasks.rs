@@ -9,6 +9,7 @@ use regex::{Regex, escape};
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::client::cause;
 use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::lists::counted;
 use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{Capability, ClientTask};
@@ -19,7 +20,6 @@ use super::look::done_if;
 use super::{Condition, CountBound, Probe, log};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::pick::AgentSelector;
-use crate::plural::counted;
 use crate::step::StepContext;
 
 /// Each check starts Nomad's program once on each client.

@@ -4,9 +4,12 @@ use std::fmt;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use rehearse_job::ScenarioJob;
+use rehearse_job::json::{list, text};
 use rehearse_nomad::client::{ApiError, segment};
 use rehearse_nomad::companion::Product;
 use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::lists::counted;
 use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::target::Capability;
 use serde::Serialize;
@@ -15,9 +18,6 @@ use serde_json::Value;
 use super::evidence::{Grounds, of_running};
 use super::{Condition, OtherJob, Probe};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
-use crate::job::ScenarioJob;
-use crate::job::adapt::json::{list, text};
-use crate::plural::counted;
 use crate::step::StepContext;
 
 pub(super) const WORD: Keyword<Condition> = Keyword {

@@ -5,13 +5,13 @@ use std::fmt;
 use async_trait::async_trait;
 use rehearse_nomad::client::types::{Deployment, DeploymentStatus};
 use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::lists::joined;
 use rehearse_nomad::poll::PollOutcome;
 use serde::Serialize;
 
 use super::evidence::{Grounds, first_hand};
 use super::{Condition, OtherJob, Probe};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
-use crate::lists::joined;
 use crate::probe::look::answer;
 use crate::step::{StepContext, submitted};
 

@@ -6,13 +6,13 @@ use async_trait::async_trait;
 use rehearse_nomad::client::Query;
 use rehearse_nomad::client::types::{ClientStatus, DesiredStatus, Eligibility};
 use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::lists::counted;
 use rehearse_nomad::poll::PollOutcome;
 use serde::{Deserialize, Serialize};
 
 use super::evidence::{Grounds, first_hand};
 use super::{Condition, CountBound, Probe};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
-use crate::plural::counted;
 use crate::probe::look::{answer, done_if};
 use crate::step::StepContext;
 

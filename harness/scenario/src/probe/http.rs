@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use http_body_util::BodyExt as _;
 use hyper_util::rt::TokioIo;
+use rehearse_job::http_check::{HttpCheck, PortCheck};
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::relay::Relay;
@@ -17,7 +18,6 @@ use tokio::net::TcpStream;
 
 use super::any_certificate;
 use super::service::shortened;
-use crate::job::http_check::{HttpCheck, PortCheck};
 
 /// The maximum number of bytes that are read from an answer.
 const BODY_LIMIT: usize = 4 << 20;

@@ -7,6 +7,8 @@ use async_trait::async_trait;
 use futures::future::join_all;
 use rehearse_nomad::client::types::{Member, MemberStatus, Members};
 use rehearse_nomad::directory::{AgentDirectory, AgentWithApi};
+use rehearse_nomad::lists::counted;
+use rehearse_nomad::lists::joined;
 use rehearse_nomad::poll::PollOutcome;
 use serde::Serialize;
 
@@ -14,8 +16,6 @@ use super::evidence::{EvidenceSubject, Grounds, OnStaleEvidence, ProbeEvidence, 
 use super::{Condition, CountBound, Probe, counted_or_all};
 use crate::fault::Fault;
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
-use crate::lists::joined;
-use crate::plural::counted;
 use crate::step::StepContext;
 
 /// The faults with which a server takes no part in gossip, although it may run.

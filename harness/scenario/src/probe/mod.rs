@@ -31,7 +31,7 @@ mod placement;
 mod registered;
 mod same_allocations;
 pub(crate) mod service;
-pub(crate) mod settled;
+pub mod settled;
 mod table;
 mod task_event;
 mod task_output;
@@ -57,7 +57,7 @@ pub use self::bound::CountBound;
 pub(crate) use self::other_job::OtherJob;
 pub use self::settled::wait_until_whole;
 pub use self::task_output::output_in;
-pub use crate::job::http_check::HttpCheck;
+pub use rehearse_job::http_check::HttpCheck;
 
 /// How long a step without a limit waits. Nomad retries an evaluation that went to a lost server after 60 s.
 const PATIENCE: Duration = Duration::from_secs(90);

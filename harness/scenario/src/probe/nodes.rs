@@ -6,14 +6,14 @@ use std::time::Duration;
 use async_trait::async_trait;
 use rehearse_nomad::client::types::{Eligibility, NodeStatus, NodeStub};
 use rehearse_nomad::directory::{AgentDirectory, AgentWithApi};
+use rehearse_nomad::lists::counted;
+use rehearse_nomad::lists::joined_if_any;
 use rehearse_nomad::poll::PollOutcome;
 use serde::Serialize;
 
 use super::evidence::{Grounds, of_heartbeats};
 use super::{Condition, CountBound, Probe, counted_or_all};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
-use crate::lists::joined_if_any;
-use crate::plural::counted;
 use crate::probe::look::answer;
 use crate::step::StepContext;
 

@@ -1,8 +1,9 @@
 //! A job of the user in place of the sample job. Each probe says in [`Probe::for_other_jobs`](super::Probe) what it
 //! means for such a job.
 
+use rehearse_job::ScenarioJob;
+
 use super::{CountBound, OwnJobProbe};
-use crate::job::ScenarioJob;
 
 /// All instances of the sample job. It is the only number that stands for the count of another job.
 pub(super) const SAMPLE_COUNT: CountBound = CountBound::Exactly(3);

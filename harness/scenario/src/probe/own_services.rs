@@ -7,6 +7,8 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use futures::future::join_all;
+use rehearse_job::http_check::{HttpCheck, PortCheck};
+use rehearse_job::{ExpectedAllocations, JobKind, ScenarioJob, ServiceEndpoint};
 use rehearse_nomad::client::ApiError;
 use rehearse_nomad::client::types::{
     AllocStub, ClientStatus, DeploymentStatus, EvalStatus, Evaluation, JobStatus,
@@ -23,8 +25,6 @@ use super::evidence::{Grounds, first_hand, of_scheduler};
 use super::health::AllocationHealth;
 use super::http::{HttpProbeFailure, TaskPort};
 use super::service::{VersionedAllocation, place};
-use crate::job::http_check::{HttpCheck, PortCheck};
-use crate::job::{ExpectedAllocations, JobKind, ServiceEndpoint};
 use crate::probe::look::{answer, done_if};
 use crate::step::{StepContext, submitted};
 
@@ -234,8 +234,15 @@ fn age(alloc: &AllocStub) -> Duration {
     now.abs_diff(Duration::from_nanos(last.unwrap_or(0)))
 }
 
+/// From now on, the ports of a job that have no check and answer must keep doing so.
+pub async fn require_open_ports(job: &mut ScenarioJob, agents: &AgentDirectory) {
+    for endpoint in &mut job.endpoints {
+        endpoint.is_optional = endpoint.is_optional && !is_open(agents, endpoint).await;
+    }
+}
+
 /// Returns whether a service runs, and all its instances answer.
-pub(crate) async fn is_open(agents: &AgentDirectory, endpoint: &ServiceEndpoint) -> bool {
+async fn is_open(agents: &AgentDirectory, endpoint: &ServiceEndpoint) -> bool {
     let instances = addresses(agents, endpoint).await.unwrap_or_default();
     for (_, at) in &instances {
         if ask(agents, *at, &endpoint.check).await.is_err() {

@@ -4,6 +4,7 @@ use std::fmt;
 
 use async_trait::async_trait;
 use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::lists::quoted;
 use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::Capability;
@@ -14,7 +15,6 @@ use super::look::{answer, done_if};
 use super::nodes::is_node_of;
 use super::{Condition, Probe};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
-use crate::lists::quoted;
 use crate::pick::AgentSelector;
 use crate::step::{StepContext, fresh};
 

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use async_trait::async_trait;
+use rehearse_job::json::text;
 use rehearse_nomad::client::types::ClientStatus;
 use rehearse_nomad::client::{ApiError, Query, segment};
 use rehearse_nomad::directory::AgentDirectory;
@@ -16,7 +17,6 @@ use super::evidence::{EvidenceSubject, Grounds, OnStaleEvidence, ProbeEvidence, 
 use super::look::{answer, done_if};
 use super::{Condition, CountBound, Probe};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
-use crate::job::adapt::json::text;
 use crate::step::{StepContext, fresh};
 
 pub(super) const WORD: Keyword<Condition> = Keyword {

@@ -7,6 +7,7 @@ use std::fmt;
 use async_trait::async_trait;
 use rehearse_nomad::client::types::AllocStub;
 use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::lists::counted;
 use rehearse_nomad::poll::PollOutcome;
 use serde::Serialize;
 
@@ -14,7 +15,6 @@ use super::evidence::{EvidenceSubject, Grounds, OnStaleEvidence, ProbeEvidence, 
 use super::other_job::SAMPLE_COUNT;
 use super::{Condition, CountBound, OtherJob, Probe};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
-use crate::plural::counted;
 use crate::probe::look::{answer, done_if};
 use crate::step::StepContext;
 

@@ -6,9 +6,11 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use futures::future::join_all;
+use rehearse_job::json::{list, text};
 use rehearse_nomad::client::types::{AllocStub, Allocation};
 use rehearse_nomad::client::{ApiError, Query, segment};
 use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::lists::counted;
 use rehearse_nomad::poll::PollOutcome;
 use serde::Serialize;
 use serde_json::Value;
@@ -19,8 +21,6 @@ use super::other_job::{SAMPLE_COUNT, SAMPLE_PORT};
 use super::own_services::instances_that;
 use super::{Condition, CountBound, OtherJob, OwnJobProbe, Probe, deployment, http};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
-use crate::job::adapt::json::{list, text};
-use crate::plural::counted;
 use crate::probe::look::answer;
 use crate::step::StepContext;
 

@@ -6,6 +6,7 @@ use std::fmt;
 use async_trait::async_trait;
 use rehearse_nomad::client::types::TaskEvent;
 use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::lists::quoted;
 use rehearse_nomad::poll::PollOutcome;
 use serde::Serialize;
 
@@ -13,7 +14,6 @@ use super::evidence::{Grounds, at_nanos, of_the_past};
 use super::look::answer;
 use super::{Condition, Probe};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
-use crate::lists::quoted;
 use crate::step::StepContext;
 
 pub(super) const WORD: Keyword<Condition> = Keyword {

@@ -5,6 +5,7 @@ use std::fmt;
 use async_trait::async_trait;
 use rehearse_nomad::client::types::MemberStatus;
 use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::lists::{joined, tally};
 use rehearse_nomad::poll::PollOutcome;
 use serde::Serialize;
 
@@ -12,7 +13,6 @@ use super::evidence::{Grounds, first_hand, of_contacts};
 use super::members::{alive, check_each_view, server_of};
 use super::{Condition, CountBound, Probe};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
-use crate::lists::{joined, tally};
 use crate::step::StepContext;
 
 pub(super) const WORD: Keyword<Condition> = Keyword {

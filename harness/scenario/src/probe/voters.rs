@@ -9,14 +9,14 @@ use futures::future::join_all;
 use rehearse_nomad::client::ApiError;
 use rehearse_nomad::client::types::{Member, RaftServer};
 use rehearse_nomad::directory::{AgentDirectory, AgentWithApi};
+use rehearse_nomad::lists::counted;
+use rehearse_nomad::lists::joined_if_any;
 use rehearse_nomad::poll::PollOutcome;
 use serde::Serialize;
 
 use super::evidence::{Grounds, first_hand, of_contacts};
 use super::{Condition, CountBound, Probe, counted_or_all, leader};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
-use crate::lists::joined_if_any;
-use crate::plural::counted;
 use crate::probe::look::{answer, done_if};
 use crate::step::StepContext;
 

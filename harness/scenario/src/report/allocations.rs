@@ -2,12 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_job::adapt::Assumption;
 use rehearse_nomad::client::cause::{self, EventOfTask, STARTED, TaskCause, TaskCauseKind};
 use rehearse_nomad::client::types::ClientStatus;
 use rehearse_nomad::secrets::RunSecrets;
 use serde::{Deserialize, Serialize};
-
-use crate::job::adapt::Assumption;
 
 /// An allocation in a run's report. Times are milliseconds since the start of the run.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]

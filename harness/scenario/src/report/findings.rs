@@ -1,10 +1,10 @@
 //! What a report's findings say about the run and its jobs.
 
+use rehearse_job::OldVersionUse;
+use rehearse_nomad::accept::{self, Acceptance, ConcernKind, Criteria};
 use rehearse_nomad::finding::{self, RunFinding, RunFindingKind};
 
 use super::{Report, StepReport, Verdict};
-use crate::accept::{self, Acceptance, ConcernKind, Criteria};
-use crate::job::OldVersionUse;
 
 impl Report {
     /// Returns its findings of one kind.
@@ -18,7 +18,7 @@ impl Report {
     }
 
     /// Returns its findings of these kinds as notes.
-    pub(crate) fn notes_of(&self, kinds: &[RunFindingKind]) -> Vec<String> {
+    pub fn notes_of(&self, kinds: &[RunFindingKind]) -> Vec<String> {
         let findings = self.findings.iter();
         finding::to_notes(findings.filter(|found| kinds.contains(&found.kind)))
     }
@@ -71,7 +71,7 @@ impl Report {
     }
 
     /// Returns the word for its result.
-    pub(crate) fn word(&self) -> &'static str {
+    pub fn word(&self) -> &'static str {
         if self.not_run {
             "not run"
         } else if self.is_left_out() {
@@ -198,7 +198,7 @@ impl Report {
     }
 
     /// Returns the scenario's name, with the user's jobs if it ran any.
-    pub(crate) fn title(&self) -> String {
+    pub fn title(&self) -> String {
         match self.all(RunFindingKind::Jobs).next() {
             Some(jobs) => format!("{} of {}", self.scenario, jobs.text),
             None => self.scenario.clone(),

@@ -8,7 +8,7 @@ use super::Report;
 
 impl Report {
     /// Takes over an inventory. The report then also lists the agents that a run leaves alone.
-    pub(crate) fn add_inventory(&mut self, inventory: Inventory) {
+    pub fn add_inventory(&mut self, inventory: Inventory) {
         // The inventory has the names of all machines, and the report only those of the run's agents.
         self.findings
             .retain(|found| found.kind != RunFindingKind::Machine);
@@ -29,7 +29,7 @@ impl Report {
     }
 
     /// Returns `None` if the run has taken none.
-    pub(crate) fn to_inventory(&self) -> Option<Inventory> {
+    pub fn to_inventory(&self) -> Option<Inventory> {
         Some(Inventory {
             configuration: self.configuration.clone()?,
             cluster: self.cluster.clone(),

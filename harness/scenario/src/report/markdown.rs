@@ -95,7 +95,7 @@ fn details(report: &Report) -> String {
 }
 
 /// Escapes the cells.
-pub(crate) fn table_row(cells: &[impl AsRef<str>]) -> String {
+pub fn table_row(cells: &[impl AsRef<str>]) -> String {
     let cells = Vec::from_iter(cells.iter().map(|cell| plain(cell.as_ref())));
     format!("| {} |\n", cells.join(" | "))
 }

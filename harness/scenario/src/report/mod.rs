@@ -4,23 +4,24 @@
 pub(crate) mod allocations;
 pub(crate) mod assumptions;
 mod findings;
-pub(crate) mod html;
+pub mod html;
 mod inventory;
 mod json;
 pub(crate) mod junit;
-pub(crate) mod markdown;
+pub mod markdown;
 mod notes;
 mod outages;
-pub(crate) mod scheduler;
+pub mod scheduler;
 #[cfg(test)]
 pub(crate) mod schema;
-pub(crate) mod text;
+pub mod text;
 mod verdict;
-pub(crate) mod windows;
+pub mod windows;
 
 use std::collections::BTreeMap;
 use std::fmt;
 
+use rehearse_job::observed::ObservedJob;
 use rehearse_nomad::client::types::Evaluation;
 use rehearse_nomad::finding::{FileLocation, RunFinding, RunFindingKind};
 use rehearse_nomad::inventory::{InventoryDetails, SeenCertificate, TwinOrigin};
@@ -31,7 +32,6 @@ use rehearse_nomad::target::EngineInfo;
 use serde::{Deserialize, Serialize};
 
 use self::scheduler::SchedulerReport;
-use crate::job::observed::ObservedJob;
 use crate::scenario::{RealIncident, Scenario};
 use crate::step::capacity::result::CapacityResult;
 
@@ -48,7 +48,7 @@ pub use verdict::Verdict;
 
 /// The version of the format of `result.json`. It is increased when a field is removed or changes its
 /// meaning.
-pub(crate) const SCHEMA: u32 = 1;
+pub const SCHEMA: u32 = 1;
 
 /// Returns how many runs had each result, e.g. `7 passed, 1 failed, 2 not run`.
 fn verdict_counts<'r>(reports: impl Iterator<Item = &'r Report> + Clone) -> String {
@@ -163,9 +163,9 @@ pub struct Report {
     #[serde(skip)]
     pub lacks_only_proof: bool,
     #[serde(skip_serializing_if = "SchedulerReport::is_empty", default)]
-    pub(crate) scheduler: SchedulerReport,
+    pub scheduler: SchedulerReport,
     #[serde(skip_serializing_if = "Option::is_none", default)]
-    pub(crate) inventory: Option<InventoryDetails>,
+    pub inventory: Option<InventoryDetails>,
     #[serde(skip_serializing_if = "Vec::is_empty", default)]
     pub(crate) certificates: Vec<SeenCertificate>,
     #[serde(skip_serializing_if = "Option::is_none", default)]
@@ -224,7 +224,7 @@ impl Report {
             0 => String::new(),
             count => format!(
                 "{separator}beside {}",
-                crate::plural::counted(count, "other run")
+                rehearse_nomad::lists::counted(count, "other run")
             ),
         }
     }

@@ -3,13 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rehearse_nomad::escape::html as escaped;
+use rehearse_nomad::lists::counted;
+use rehearse_nomad::lists::first_few;
 use serde::{Deserialize, Serialize};
 
 use super::Report;
 use super::html::escaped_with_code;
 use super::html::tables::{enclosed, section, table, table_row};
-use crate::lists::first_few;
-use crate::plural::counted;
 use crate::probe::settled::{KnownBug, Violation};
 
 /// How often Nomad has accepted an action, by the fault with the timing, and by the action.
@@ -49,7 +49,7 @@ pub(crate) fn situations() -> Vec<String> {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(crate) struct SchedulerReport {
+pub struct SchedulerReport {
     pub violations: Vec<Violation>,
     pub reached: ActionCoverage,
 }
@@ -130,7 +130,7 @@ pub(super) fn accepted_actions<'r>(reports: impl Iterator<Item = &'r Report>) ->
     section("Accepted operator actions", &reached_table(reports))
 }
 
-pub(crate) fn link_to(bug: Option<&KnownBug>) -> String {
+pub fn link_to(bug: Option<&KnownBug>) -> String {
     let link = bug.and_then(KnownBug::link);
     link.map_or(String::new(), |link| {
         format!(" <a href=\"{link}\">on GitHub</a>")

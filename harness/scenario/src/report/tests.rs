@@ -3,8 +3,10 @@
 use rehearse_nomad::finding::RunFindingKind;
 use rehearse_nomad::spec::{AgentName, Arch, Role};
 use rehearse_nomad::target::AgentInfo;
-use rehearse_nomad::timeline::{TimelineEvent, TimelineEventKind};
+use rehearse_nomad::timeline::{ReportedAgentState, TimelineEvent, TimelineEventKind};
+use serde_json::Value;
 
+use super::schema::schema_errors;
 use super::*;
 
 pub(super) fn summary(reports: &[Report]) -> String {
@@ -254,4 +256,47 @@ fn runs_that_did_not_start_are_reported_as_inconclusive() {
     assert!(xml.contains(why), "{xml}");
     let json = to_json(&not_run(None));
     assert_eq!(schema::schema_errors(&json, "result"), Vec::<String>::new());
+}
+
+#[test]
+fn unknown_and_invalid_fields_are_found() {
+    let right = include_str!("html/fixtures/result.json");
+    assert_eq!(schema_errors(right, "result"), Vec::<String>::new());
+    let mut wrong: Value = serde_json::from_str(right).expect("it is JSON");
+    wrong["took_ms"] = "long".into();
+    wrong["new"] = 1.into();
+    let found = schema_errors(&wrong.to_string(), "result");
+    assert_eq!(found.len(), 2, "{found:?}");
+    let timeline = include_str!("html/fixtures/timeline.json");
+    assert_eq!(schema_errors(timeline, "timeline"), Vec::<String>::new());
+    assert!(!schema_errors(timeline, "result").is_empty());
+}
+
+/// The schema must contain all kinds of events, standings and verdicts.
+#[test]
+fn the_schema_contains_every_verdict_and_standing() {
+    let schema = include_str!("../../carried/report-schema.json");
+    let mut words = Vec::new();
+    for verdict in [
+        Verdict::Passed,
+        Verdict::Skipped,
+        Verdict::Inconclusive,
+        Verdict::Failed,
+    ] {
+        words.push(serde_json::to_value(verdict).expect("a word"));
+    }
+    for standing in [
+        ReportedAgentState::Leader,
+        ReportedAgentState::Follower,
+        ReportedAgentState::NoLeader,
+        ReportedAgentState::Silent,
+        ReportedAgentState::Ready,
+        ReportedAgentState::Ineligible,
+        ReportedAgentState::Down,
+    ] {
+        words.push(serde_json::to_value(standing).expect("a word"));
+    }
+    for word in words {
+        assert!(schema.contains(&word.to_string()), "{word} is missing");
+    }
 }

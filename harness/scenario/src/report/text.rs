@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_nomad::accept::Acceptance;
 use rehearse_nomad::escape;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::measure::Measure;
@@ -13,7 +14,6 @@ use rehearse_nomad::width;
 
 use super::findings::of_kind;
 use super::{Report, Verdict, assumptions, distinct, outages, verdict_counts};
-use crate::accept::Acceptance;
 
 /// Returns the line for an event during a run; `None` if the event is only written to the run's folder. Each
 /// line contains the engine. If some of the `agents` are emulated, it also contains the architecture of the
@@ -167,7 +167,7 @@ fn remarks(report: &Report) -> impl Iterator<Item = String> {
 
 /// Returns what stands below the reason of a failure: the marked lines of the file, facts, output, other reasons, and
 /// advice.
-pub(crate) fn details_of_cause(findings: &[RunFinding]) -> Vec<String> {
+pub fn details_of_cause(findings: &[RunFinding]) -> Vec<String> {
     let (mut lines, mut shown) = (Vec::new(), Vec::new());
     for reason in
         of_kind(findings, RunFindingKind::Cause).chain(of_kind(findings, RunFindingKind::Problem))
@@ -261,7 +261,7 @@ pub(super) fn format_limits(measure: &Measure, format: impl Fn(f64) -> String) -
 }
 
 /// Formats a number: counts without a fraction, milliseconds with one decimal.
-pub(crate) fn format_number(value: f64) -> String {
+pub fn format_number(value: f64) -> String {
     let digits = usize::from(value.fract() != 0.0);
     format!("{value:.digits$}")
 }
@@ -319,7 +319,10 @@ pub(crate) fn total_line(reports: &[Report]) -> String {
     };
     let assumed = match distinct(RunFindingKind::Assumed, reports).len() {
         0 => String::new(),
-        count => format!(", with {}", crate::plural::counted(count, "assumption")),
+        count => format!(
+            ", with {}",
+            rehearse_nomad::lists::counted(count, "assumption")
+        ),
     };
     let accepted = accepted_entries(distinct(RunFindingKind::Accepted, reports));
     let accepted = accepted.map(|entries| format!("; {entries}"));

@@ -58,7 +58,7 @@ pub(crate) fn fault_windows(timeline: &Timeline, end_ms: f64) -> Vec<FaultWindow
 
 /// Returns the periods without a leader, the oldest first. They are as exact as the intervals at which the
 /// runner asked the servers.
-pub(crate) fn leaderless(timeline: &Timeline) -> Vec<Leaderless> {
+pub fn leaderless(timeline: &Timeline) -> Vec<Leaderless> {
     let mut leaderships: Vec<&AgentStatePeriod> = timeline
         .stretches
         .iter()

@@ -6,11 +6,11 @@ use std::time::Duration;
 use futures::future::join_all;
 use rehearse_nomad::cause_of_end;
 use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::lists::joined_if_any;
 use rehearse_nomad::poll::{self, PollError};
 use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_nomad::target::{AgentState, Capability, Target};
 
-use crate::lists::joined_if_any;
 use crate::probe::{Condition, NodesProbe, VotersProbe};
 use crate::step::StepContext;
 

@@ -4,11 +4,10 @@
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+use rehearse_nomad::mutex::lock;
 use rehearse_nomad::timeline::{TimelineEventKind, TimelineRecorder, millis};
 use tokio::task::JoinSet;
 use tokio::time::MissedTickBehavior;
-
-use crate::mutex::lock;
 
 /// How often it runs.
 const INTERVAL: Duration = Duration::from_millis(100);

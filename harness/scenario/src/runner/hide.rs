@@ -86,7 +86,7 @@ pub(super) fn in_report(secrets: &RunSecrets, report: &mut Report) {
     }
 }
 
-pub(super) fn in_inventory(secrets: &RunSecrets, inventory: &mut Inventory) {
+pub fn in_inventory(secrets: &RunSecrets, inventory: &mut Inventory) {
     in_findings(secrets, &mut inventory.findings);
     in_configuration(secrets, &mut inventory.configuration);
     if let Some(details) = &mut inventory.details {

@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use rehearse_nomad::client::ApiError;
+use rehearse_nomad::lists::joined_if_any;
 use rehearse_nomad::target::{AgentInfo, AgentState};
 
-use crate::lists::joined_if_any;
 use crate::step::StepContext;
 
 /// How long an agent with this machine's own architecture may take to report its leader. It answers that

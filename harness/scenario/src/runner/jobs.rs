@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use futures::stream::{self, StreamExt as _};
+use rehearse_job::adapt;
 use rehearse_nomad::client::ApiError;
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::{self, PollError, PollOutcome};
@@ -10,7 +11,6 @@ use serde_json::Value;
 
 use super::restore::restore_job;
 use crate::guard::JobOwnership;
-use crate::job::adapt;
 use crate::probe::look::answered;
 use crate::step::StepContext;
 use crate::workload::WRITER_JOB_PREFIX;

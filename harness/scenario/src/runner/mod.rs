@@ -11,10 +11,9 @@ mod fitness;
 mod folder;
 mod guarded;
 mod heartbeat;
-mod hide;
+pub mod hide;
 mod hung;
 mod inject;
-mod inventory_file;
 mod jobs;
 mod machine;
 mod observe;
@@ -37,6 +36,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::FutureExt as _;
+use machine::LoadMeter;
+use observe::Observer;
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::inventory::Inventory;
 use rehearse_nomad::journal::JournalError;
@@ -44,6 +45,9 @@ use rehearse_nomad::setting::ValueStorage;
 use rehearse_nomad::target::{Capability, Target};
 use rehearse_nomad::timeline::{TimelineEventKind, TimelineRecorder, millis};
 use rehearse_nomad::{finding, spent};
+use residue::States;
+use result::StepsResult;
+use watch::Death;
 
 use self::supervisor::Supervisor;
 use crate::inventory;
@@ -55,12 +59,10 @@ use crate::step::journal::RunJournal;
 use crate::step::{ActiveFaults, Step, StepContext, heal_all, last_check};
 use crate::workload::StopReason;
 
-pub use crate::files::{PAGE, ReportFolderError, write_whole};
 pub use crate::step::inputs::UserAgentConfig;
 pub use explain::explain_start;
 pub use folder::ReportFolder;
 pub use inject::inject_and_keep;
-pub use inventory_file::store_inventory;
 pub use machine::{BusyWatch, HostProblems};
 pub use recording::RunRecording;
 pub use request::{ClusterFate, RunRequest, TestInputs};
@@ -69,12 +71,6 @@ pub use traffic::WatchedTraffic;
 pub use undo::{
     UndoOutcome, UndoScope, machine_faults_by_hand, undo_except, undo_jobs, undo_leftovers,
 };
-
-use machine::LoadMeter;
-use observe::Observer;
-use residue::States;
-use result::StepsResult;
-use watch::Death;
 
 /// Runs a scenario and restores the cluster. It does not panic, whatever the cluster does; all problems are
 /// in the report.

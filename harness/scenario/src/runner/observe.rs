@@ -7,20 +7,19 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures::future::{join_all, join3};
+use rehearse_job::JobName;
 use rehearse_nomad::client::types::{
     Deployment, DeploymentStatus, Eligibility, NodeStatus, NodeStub,
 };
 use rehearse_nomad::client::{Api, Query};
 use rehearse_nomad::directory::{AgentDirectory, AgentWithApi, MaybeStale};
+use rehearse_nomad::mutex::lock;
 use rehearse_nomad::poll;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::timeline::{
     AgentStatePeriods, ReportedAgentState, TimelineEventKind, TimelineRecorder, millis,
 };
 use tokio::task::JoinSet;
-
-use crate::job::JobName;
-use crate::mutex::lock;
 
 /// How often each server is asked for the leader. For most runs, this is more exact than the report can show.
 const SERVER_INTERVAL: Duration = Duration::from_millis(250);

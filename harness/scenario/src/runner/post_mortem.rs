@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use rehearse_job::json::{list, text};
 use rehearse_nomad::advisories::CRASH_ON_OOM_SCORE;
 use rehearse_nomad::client::types::{AllocStub, Evaluation};
 use rehearse_nomad::client::{Api, ApiError, Query};
@@ -9,7 +10,6 @@ use rehearse_nomad::spec::Role;
 use semver::Version;
 use serde_json::Value;
 
-use crate::job::adapt::json::{list, text};
 use crate::scenario::Scenario;
 use crate::step::{Step, StepContext};
 

@@ -1,14 +1,14 @@
 //! Everything that the verdict of a run depends on, as a value that can be stored.
 
+use rehearse_nomad::accept::Criteria;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
+use rehearse_nomad::sentence::followed_by;
 use serde::{Deserialize, Serialize};
 
 use super::HostProblems;
 use super::result::{StepsResult, with_possible_cause};
-use crate::accept::Criteria;
 use crate::job_test::diagnosis::{self, Diagnosis, RunObservations};
 use crate::report::Verdict;
-use crate::sentence::followed_by;
 
 /// What a run has seen. It contains the user's jobs with their secrets.
 #[derive(Serialize, Deserialize)]

@@ -8,6 +8,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use rehearse_nomad::accept::Criteria;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::interrupt::Interrupt;
 use rehearse_nomad::inventory::Inventory;
@@ -16,9 +17,8 @@ use rehearse_nomad::timeline::TimelineListener;
 use rehearse_nomad::twin::OriginalCluster;
 
 use super::{HostProblems, ReportFolder, RunsBeside, strain};
-use crate::accept::Criteria;
 use crate::guard::LiveRunGuard;
-use crate::job::ScenarioJobs;
+use crate::job_test::ScenarioJobs;
 use crate::job_test::diagnosis::reporting;
 use crate::report::Report;
 use crate::step::inputs::{StepInputs, UserAgentConfig};

@@ -1,11 +1,11 @@
 //! The result of a run's steps, and what can change it afterwards.
 
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
+use rehearse_nomad::sentence::followed_by;
 use serde::{Deserialize, Serialize};
 
 use crate::job_test::diagnosis::{AfterAccepted, Diagnosis, OTHERS_UNTESTED};
 use crate::report::Verdict;
-use crate::sentence::followed_by;
 use crate::step::StepError;
 
 #[derive(Clone, Serialize, Deserialize)]

@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, Weak};
 
-use crate::mutex::lock;
+use rehearse_nomad::mutex::lock;
 
 /// The runs that have begun and not ended.
 #[derive(Default)]

@@ -2,13 +2,13 @@
 
 use std::time::{Duration, Instant};
 
+use rehearse_job::JobName;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::Target;
 use rehearse_nomad::timeline::{TimelineEventKind, TimelineRecorder};
 
 use super::RunRequest;
 use super::explain::{context_for, in_lines};
-use crate::job::JobName;
 use crate::job_test::diagnosis::{self, Diagnosis, FailureWatcher};
 use crate::workload::{LoadResults, RequestOrigin, RunningWorkload, WorkloadOutcome, route};
 

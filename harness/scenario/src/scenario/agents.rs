@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use hcl_edit::Span as _;
 use hcl_edit::expr::{Expression, FuncCall};
+use rehearse_nomad::lists::counted;
 use rehearse_nomad::spelling::suggest;
 use serde_json::Value as Json;
 
@@ -11,7 +12,6 @@ use super::reader::{Reader, Span};
 use super::value::kind_of;
 use crate::grammar::{ArgumentSyntax, ArgumentType, ArgumentValue, KeywordArguments};
 use crate::pick::{AgentSelector, BY_NAME, PICKS};
-use crate::plural::counted;
 
 impl Reader<'_> {
     /// Parses an expression that chooses agents.

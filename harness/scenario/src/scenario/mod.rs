@@ -211,7 +211,7 @@ impl Scenario {
             let how_to_enable = absent.iter().find_map(|need| need.how_to_enable());
             return Some(format!(
                 "needs {}, which cluster `{}` does not support{}",
-                crate::lists::quoted(absent.iter().map(|need| need.word())),
+                rehearse_nomad::lists::quoted(absent.iter().map(|need| need.word())),
                 target.name(),
                 how_to_enable.map_or(String::new(), |how| format!(" (to get it: {how})"))
             ));

@@ -2,15 +2,15 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_nomad::lists::quoted;
+use rehearse_nomad::sentence::capitalized;
 use rehearse_nomad::target::Capability;
 
 use super::library;
 use crate::fault::Fault;
 use crate::grammar::{ArgumentPresence, ArgumentSyntax, ArgumentType};
-use crate::lists::quoted;
 use crate::pick::PICKS;
 use crate::probe::{PROBE_TOPICS, PROBES};
-use crate::sentence::capitalized;
 use crate::step::{ArgumentDependency, BlockLabelKind, FORMS, StepSyntax};
 use crate::workload::WORKLOADS;
 

@@ -4,15 +4,15 @@
 use hcl_edit::Span as _;
 use hcl_edit::structure::Block;
 use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::lists::counted;
+use rehearse_nomad::lists::quoted;
 use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_nomad::target::Target;
 use serde::{Deserialize, Serialize};
 
 use super::reader::Reader;
 use super::{Scenario, agents_per_region};
-use crate::lists::quoted;
 use crate::pick::{AgentSelector, ClusterLocations, ClusterZones};
-use crate::plural::counted;
 
 /// What a cluster must be able to lose.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

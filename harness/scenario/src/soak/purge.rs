@@ -3,11 +3,11 @@
 
 use std::time::Duration;
 
+use rehearse_job::JobName;
 use rehearse_nomad::advisories::CRASH_ON_PURGE;
 use rehearse_nomad::client::types::EvalStatus;
 use rehearse_nomad::poll::{self, PollOutcome};
 
-use crate::job::JobName;
 use crate::step::StepContext;
 
 const INTERVAL: Duration = Duration::from_millis(50);

@@ -9,11 +9,11 @@ use std::time::Instant;
 
 use rehearse_nomad::companion::Product;
 use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::mutex::lock;
 use rehearse_nomad::spec::AgentName;
 
 use super::evidence::Unchecked;
 use crate::fault::{AgentChange, Fault};
-use crate::mutex::lock;
 
 /// A fault on an agent.
 #[derive(Clone, Debug, PartialEq)]

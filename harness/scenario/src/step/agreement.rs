@@ -11,13 +11,13 @@ use std::time::{Duration, Instant};
 use futures::future::join_all;
 use rehearse_nomad::client::{Api, ApiError, Query, segment};
 use rehearse_nomad::directory::{AgentDirectory, AgentWithApi};
+use rehearse_nomad::mutex::lock;
 use rehearse_nomad::poll::{self, PollOutcome};
 use rehearse_nomad::spec::AgentName;
 use serde_json::Value;
 
 use super::{StepContext, StepError};
 use crate::failure_kind::StepFailureKind;
-use crate::mutex::lock;
 
 pub(super) const INTERVAL: Duration = Duration::from_millis(50);
 /// How long a comparison between two steps may take. The one at the end of the run waits longer.

@@ -2,12 +2,12 @@
 
 use std::fmt;
 
+use rehearse_job::http_check::PortCheck;
+use rehearse_nomad::lists::counted;
 use serde::Serialize;
 
 use super::{Action, BlockLabelKind, Step, StepContext, StepError, StepSyntax};
 use crate::grammar::Topic;
-use crate::job::http_check::PortCheck;
-use crate::plural::counted;
 use crate::workload::{HttpLoad, RunningWorkload, Workload, WorkloadContext, load, rollout};
 
 pub(super) const START: StepSyntax = StepSyntax {

@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::client::{Api, Exchange, Token};
 use rehearse_nomad::directory::AgentWithApi;
+use rehearse_nomad::mutex::lock;
 use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::CertificateKind;
@@ -23,7 +24,6 @@ use super::{
 };
 use crate::failure_kind::StepFailureKind;
 use crate::grammar::{ArgumentSyntax, ArgumentType, Topic};
-use crate::mutex::lock;
 use crate::pick::{AgentSelector, agent_names};
 
 /// How long to retry until the reason of a refusal by TLS arrives: the server closes the connection, and the
@@ -255,7 +255,7 @@ async fn call_until_expected(
     let what = call.to_string();
     let call = &saved::fill_call(context, call);
     if let Some(job) = call.registered_job() {
-        context.lock().has_containers |= crate::job::adapt::has_containers(job);
+        context.lock().has_containers |= rehearse_job::adapt::has_containers(job);
     }
     // The status of the last answer.
     let last = Mutex::new(None);

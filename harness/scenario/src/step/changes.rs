@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::time::Instant;
 
 use futures::FutureExt as _;
+use rehearse_job::JobName;
 use serde_json::Value;
 
 use super::{Step, StepContext, When};
-use crate::job::JobName;
 use crate::probe::evidence::EvidenceSubject;
 use crate::probe::{Condition, settled};
 

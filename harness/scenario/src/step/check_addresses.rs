@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
 use std::net::Ipv4Addr;
 
+use rehearse_job::{JobName, ScenarioJob, as_word};
 use rehearse_nomad::directory::AgentDirectory;
 use tokio::task::JoinSet;
 
 use super::StepContext;
-use crate::job::{JobName, ScenarioJob, as_word};
 use crate::probe::own_services::addresses;
 
 /// The addresses of the services. They work until this is dropped.

@@ -7,6 +7,7 @@ use std::time::Duration;
 use rehearse_nomad::agent_config::parse_agent_self;
 use rehearse_nomad::client::{Api, ApiError};
 use rehearse_nomad::finding;
+use rehearse_nomad::lists::quoted;
 use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{Capability, CertificateKind, Signer};
@@ -18,7 +19,6 @@ use super::{
     Action, ArgumentDependency, Step, StepContext, StepError, StepSyntax, authority, rotate,
 };
 use crate::grammar::{ArgumentSyntax, ArgumentType, Topic};
-use crate::lists::quoted;
 use crate::pick::AgentSelector;
 
 const ANSWERS_WITHIN: Duration = Duration::from_secs(60);

@@ -9,12 +9,14 @@ use futures::FutureExt as _;
 use futures::future::{BoxFuture, Shared, join_all};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
+use rehearse_job::JobName;
 use rehearse_nomad::companion::Product;
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::journal::JournalError;
 use rehearse_nomad::load::LoadHistory;
 use rehearse_nomad::measure::Measure;
+use rehearse_nomad::mutex::lock;
 use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_nomad::target::Target;
 use rehearse_nomad::timeline::{TimelineEventKind, TimelineRecorder};
@@ -27,8 +29,6 @@ use super::journal::RunJournal;
 use super::{ActiveFault, ActiveFaults, StepError, StepPosition, measure_in};
 use crate::fault::{AgentChange, Fault};
 use crate::guard::LiveRunGuard;
-use crate::job::JobName;
-use crate::mutex::lock;
 use crate::pick::{AgentSelector, PickError, agent_names};
 use crate::probe::Probe;
 use crate::probe::settled::Violations;
@@ -520,7 +520,7 @@ impl<'t> StepContext<'t> {
     pub(crate) fn has_containers(&self) -> bool {
         let mut own = self.inputs.own_jobs();
         self.lock().has_containers
-            || own.any(|own| crate::job::adapt::has_containers(&own.first.job))
+            || own.any(|own| rehearse_job::adapt::has_containers(&own.first.job))
     }
 
     /// Returns why a job of the run lacks the socket of the Task API, if it names that.

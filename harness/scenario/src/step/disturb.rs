@@ -5,8 +5,10 @@ use std::fmt;
 use std::time::Duration;
 
 use futures::future::try_join_all;
+use rehearse_job::adapt::{NETWORK_TASK, PROXY_TASK, TemplateChange};
 use rehearse_nomad::client::Api;
 use rehearse_nomad::client::types::{AllocStub, TaskStatus};
+use rehearse_nomad::lists::counted;
 use rehearse_nomad::poll::{self, PollOutcome};
 use serde::Serialize;
 use serde_json::json;
@@ -14,8 +16,6 @@ use serde_json::json;
 use super::write::{Resend, write};
 use super::{Action, StepContext, StepError, operator};
 use crate::failure_kind::StepFailureKind;
-use crate::job::adapt::{NETWORK_TASK, PROXY_TASK, TemplateChange};
-use crate::plural::counted;
 use crate::probe::look::answer;
 
 const INTERVAL: Duration = Duration::from_millis(500);

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use rehearse_nomad::client::types::DrainSpec;
+use rehearse_nomad::lists::quoted;
 use rehearse_nomad::timeline::TimelineEventKind;
 use serde::Serialize;
 
@@ -13,7 +14,6 @@ use super::evidence::Unchecked;
 use super::{Action, Step, StepContext, StepError, StepSyntax};
 use crate::fault::{self, Fault};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Topic};
-use crate::lists::quoted;
 use crate::pick::AgentSelector;
 
 pub(super) const FORM: StepSyntax = StepSyntax {

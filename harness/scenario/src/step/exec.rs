@@ -3,6 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
+use rehearse_nomad::lists::quoted;
 use rehearse_nomad::poll::{PollOutcome, eventually};
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::Capability;
@@ -11,7 +12,6 @@ use serde::Serialize;
 use super::{Action, Step, StepContext, StepError, StepSyntax, saved};
 use crate::failure_kind::StepFailureKind;
 use crate::grammar::{ArgumentSyntax, ArgumentType, Topic};
-use crate::lists::quoted;
 use crate::pick::AgentSelector;
 
 const INTERVAL: Duration = Duration::from_millis(500);

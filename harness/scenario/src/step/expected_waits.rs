@@ -1,11 +1,11 @@
 //! Records the groups of which a scenario has expected that they do not run. `expect "settled"` accepts their wait.
 
+use rehearse_job::JobName;
 use rehearse_nomad::client::Api;
 use rehearse_nomad::client::types::DeploymentStatus;
 
 use super::expect::When;
 use super::{ApiCallStep, Expect, Step, StepContext};
-use crate::job::JobName;
 use crate::probe::{
     AllocationsProbe, CompletedProbe, Condition, CountBound, DeploymentProbe, RegisteredProbe,
     SameAllocationsProbe, ServiceProbe,

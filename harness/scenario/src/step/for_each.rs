@@ -2,13 +2,13 @@
 
 use std::fmt;
 
+use rehearse_nomad::lists::quoted;
 use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::spec::AgentName;
 use serde::Serialize;
 
 use super::{Action, Step, StepContext, StepError, StepSyntax, describe_all};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Topic};
-use crate::lists::quoted;
 use crate::pick::{AgentSelector, ClusterLocations, PickError};
 use crate::probe::leader;
 

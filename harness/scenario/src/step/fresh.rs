@@ -10,12 +10,12 @@ use std::time::{Duration, Instant};
 use futures::future::join_all;
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::finding::RunFindingKind;
+use rehearse_nomad::lists::joined;
 use rehearse_nomad::poll::PollOutcome;
 
 use super::expect::When;
 use super::heartbeats::LONGEST;
 use super::{StepContext, StepError};
-use crate::lists::joined;
 use crate::probe::Condition;
 use crate::probe::evidence::{EvidenceSubject, OnStaleEvidence, ProbeEvidence};
 

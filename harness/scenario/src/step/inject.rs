@@ -4,6 +4,7 @@ use std::fmt;
 
 use futures::future::join_all;
 use rehearse_nomad::companion::Product;
+use rehearse_nomad::lists::quoted;
 use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{Capability, Shutdown};
@@ -15,7 +16,6 @@ use super::options::{self, StopOptions};
 use super::{Action, BlockLabelKind, Step, StepContext, StepError, StepSyntax};
 use crate::fault::Fault;
 use crate::grammar::{ArgumentSyntax, ArgumentType, Topic};
-use crate::lists::quoted;
 use crate::pick::AgentSelector;
 use crate::probe::leader;
 

@@ -5,11 +5,12 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use rehearse_job::ScenarioJob;
+use rehearse_nomad::accept::Criteria;
 use rehearse_nomad::twin::OriginalCluster;
 
-use crate::accept::Criteria;
 use crate::guard::LiveRunGuard;
-use crate::job::{ScenarioJob, ScenarioJobs};
+use crate::job_test::ScenarioJobs;
 
 /// The part of a `RunRequest` that steps read. The fields are documented there.
 #[derive(Default)]

@@ -4,6 +4,8 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
+use rehearse_job::JobName;
+use rehearse_job::json::{list, services, text};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::journal::JournalError;
 use serde::{Deserialize, Serialize};
@@ -12,8 +14,6 @@ use serde_json::Value;
 use super::submitted::replaces_deployment;
 use super::{Expect, Step, StepContext, StepError};
 use crate::failure_kind::StepFailureKind;
-use crate::job::JobName;
-use crate::job::adapt::json::{list, services, text};
 use crate::probe::{Condition, RegisteredProbe};
 
 /// A job that must be removed at the end of the run.

@@ -6,13 +6,13 @@ use std::path::Path;
 use std::sync::Mutex;
 
 use rehearse_nomad::journal::{self, JournalError, NumberedJournalEntry};
+use rehearse_nomad::mutex::lock;
 use rehearse_nomad::owner::OwnerProcess;
 use rehearse_nomad::spec::AgentName;
 use serde::{Deserialize, Serialize};
 
 use super::{ActiveFault, JobToRemove};
 use crate::fault::Fault;
-use crate::mutex::lock;
 
 /// A change that a run made, as its journal records it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

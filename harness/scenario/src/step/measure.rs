@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use rehearse_nomad::lists::joined;
 use rehearse_nomad::measure;
 use serde::Serialize;
 
@@ -9,7 +10,6 @@ use super::time_scale::RunTimes;
 use super::{Action, ArgumentDependency, BlockLabelKind, Step, StepContext, StepError, StepSyntax};
 use crate::failure_kind::StepFailureKind;
 use crate::grammar::{ArgumentSyntax, ArgumentType, Topic};
-use crate::lists::joined;
 
 pub(super) const FORM: StepSyntax = StepSyntax {
     name: "measure",

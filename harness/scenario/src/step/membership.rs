@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use rehearse_nomad::lists::quoted;
 use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::Capability;
 use serde::Serialize;
@@ -11,7 +12,6 @@ use super::options::StopOptions;
 use super::{Action, ActiveFault, Step, StepContext, StepError, StepSyntax, configure, inject};
 use crate::fault::Fault;
 use crate::grammar::{ArgumentSyntax, ArgumentType, KeywordArguments, Topic};
-use crate::lists::quoted;
 use crate::pick::AgentSelector;
 
 pub(super) const ADD_CLIENT: StepSyntax = StepSyntax {

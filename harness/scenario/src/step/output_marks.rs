@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use rehearse_job::JobName;
 use rehearse_nomad::client::types::{AllocStub, TaskStatus};
 use rehearse_nomad::client::{Api, Stream};
 use rehearse_nomad::spec::AgentName;
 
 use super::{Step, StepContext};
-use crate::job::JobName;
 use crate::probe::{Condition, TaskOutputProbe};
 
 const RESPONSE_WITHIN: Duration = Duration::from_secs(2);

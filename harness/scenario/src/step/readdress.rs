@@ -5,6 +5,7 @@ use std::fmt;
 use std::time::Duration;
 
 use futures::future::join_all;
+use rehearse_nomad::lists::quoted;
 use rehearse_nomad::poll::{PollOutcome, eventually};
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::Capability;
@@ -16,7 +17,6 @@ use super::{Action, Step, StepContext, StepError, StepSyntax};
 use crate::failure_kind::StepFailureKind;
 use crate::fault::Fault;
 use crate::grammar::{ArgumentSyntax, ArgumentType, Topic};
-use crate::lists::quoted;
 use crate::pick::AgentSelector;
 
 const ANSWERS_WITHIN: Duration = Duration::from_secs(30);

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use rehearse_nomad::lists::quoted;
 use rehearse_nomad::target::Capability;
 use serde::Serialize;
 
@@ -9,7 +10,6 @@ use super::readdress::while_stopped;
 use super::{Action, Step, StepContext, StepError, StepSyntax};
 use crate::fault::{AgentChange, Fault};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Topic};
-use crate::lists::quoted;
 use crate::pick::AgentSelector;
 
 const TIMELINE_NAME: &str = "replace";

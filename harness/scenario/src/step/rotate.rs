@@ -6,6 +6,7 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD as BASE64;
 use rehearse_nomad::client::{Api, ApiError};
+use rehearse_nomad::lists::quoted;
 use rehearse_nomad::poll::{self, PollOutcome};
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{Capability, CertificateKind};
@@ -15,7 +16,6 @@ use super::write::{Resend, write};
 use super::{Action, Step, StepContext, StepError, StepSyntax};
 use crate::fault::AgentChange;
 use crate::grammar::{ArgumentSyntax, ArgumentType, Topic};
-use crate::lists::quoted;
 use crate::pick::AgentSelector;
 use crate::probe::look::{answer, answered, done_if};
 

@@ -342,7 +342,7 @@ impl std::fmt::Display for SampleJob {
             f,
             "submit `{}` with {}",
             self.job,
-            crate::lists::joined(traits)
+            rehearse_nomad::lists::joined(traits)
         )
     }
 }

@@ -7,6 +7,7 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use rehearse_nomad::client::{Api, ApiError, Token};
+use rehearse_nomad::mutex::lock;
 use rehearse_nomad::poll::PollOutcome;
 use serde::Serialize;
 
@@ -14,7 +15,6 @@ use super::write::{Resend, write};
 use super::{Action, Step, StepContext, StepError, StepSyntax};
 use crate::failure_kind::StepFailureKind;
 use crate::grammar::Topic;
-use crate::mutex::lock;
 
 /// How long restoring may take. A cluster without state must first elect a leader.
 const RESTORED_WITHIN: Duration = Duration::from_secs(30);

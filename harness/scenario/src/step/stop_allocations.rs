@@ -4,6 +4,7 @@ use std::fmt;
 use std::time::Duration;
 
 use rehearse_nomad::client::types::{AllocStub, TaskStatus};
+use rehearse_nomad::lists::counted;
 use rehearse_nomad::poll::{self, PollOutcome};
 use serde::Serialize;
 use serde_json::json;
@@ -11,7 +12,6 @@ use serde_json::json;
 use super::write::{Resend, write};
 use super::{Action, StepContext, StepError};
 use crate::failure_kind::StepFailureKind;
-use crate::plural::counted;
 use crate::probe::look::answer;
 use crate::workload::PROXY_DELAY;
 

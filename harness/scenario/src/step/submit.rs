@@ -212,7 +212,7 @@ async fn send(
         return Ok(Err(error));
     }
     context.record_change_of(id).await;
-    context.lock().has_containers |= crate::job::adapt::has_containers(job);
+    context.lock().has_containers |= rehearse_job::adapt::has_containers(job);
     context.lock().uses_task_api |= names_task_api(job);
     let body = json!({ "Job": job, "Submission": submission });
     let Some(guard) = context.guard() else {

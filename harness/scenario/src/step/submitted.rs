@@ -3,14 +3,14 @@
 //! With `auto_revert`, a failed deployment is followed at once by a successful one of the old job. That one counts only
 //! after the scenario has expected the failure, or has changed the job again.
 
+use rehearse_job::JobName;
+use rehearse_job::json::text;
 use rehearse_nomad::client::types::DeploymentStatus;
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::PollOutcome;
 use serde_json::Value;
 
 use super::{ApiCallStep, Step, StepContext};
-use crate::job::JobName;
-use crate::job::adapt::json::text;
 use crate::probe::look::answer;
 use crate::probe::{Condition, DeploymentProbe, FailedAllocationsProbe, VersionProbe, deployment};
 

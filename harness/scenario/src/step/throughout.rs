@@ -3,12 +3,12 @@
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
+use rehearse_nomad::mutex::lock;
 use rehearse_nomad::poll::{self, PollError, PollOutcome};
 
 use super::reasons::with_reasons;
 use super::{StepContext, StepError, fresh};
 use crate::failure_kind::StepFailureKind;
-use crate::mutex::lock;
 use crate::probe::Condition;
 
 /// How often to check the condition.

@@ -1,14 +1,14 @@
 //! Records the instances of the user's jobs for which Nomad has found no node while a client had a fault. The heal
 //! makes room for them again, so nothing shows them at the end of a run.
 
+use rehearse_job::JobKind;
+use rehearse_job::json::count;
 use rehearse_nomad::client::ApiError;
 use rehearse_nomad::directory::AgentDirectory;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::StepContext;
-use crate::job::JobKind;
-use crate::job::adapt::json::count;
 use crate::probe::own_services::why_blocked;
 
 /// A group that has lacked instances.

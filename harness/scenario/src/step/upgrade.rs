@@ -4,6 +4,7 @@ use std::fmt;
 use std::time::Duration;
 
 use futures::future::join_all;
+use rehearse_nomad::lists::quoted;
 use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{AgentState, Capability};
@@ -14,7 +15,6 @@ use super::options::{KEEP_TASKS, STOP_WITHIN, StopOptions};
 use super::{Action, Step, StepContext, StepError, StepSyntax};
 use crate::fault::Fault;
 use crate::grammar::{ArgumentSyntax, ArgumentType, Topic};
-use crate::lists::quoted;
 use crate::pick::AgentSelector;
 use crate::probe::look::{answer, done_if};
 

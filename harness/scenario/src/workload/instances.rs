@@ -7,18 +7,18 @@ use std::sync::{Arc, Mutex, OnceLock};
 use std::time::{Duration, Instant, SystemTime};
 
 use futures::future::join_all;
+use rehearse_job::ServiceEndpoint;
+use rehearse_job::http_check::PortCheck;
 use rehearse_nomad::client::Api;
 use rehearse_nomad::client::types::{AllocStub, ClientStatus};
 use rehearse_nomad::directory::MaybeStale;
+use rehearse_nomad::mutex::lock;
 use rehearse_nomad::poll;
 use tokio::sync::Notify;
 
 use super::load::AllowedRequestLoss;
 use super::stop_window::{ListingTime, PROXY_DELAY, StopWindow};
 use super::{HttpLoad, WorkloadContext};
-use crate::job::ServiceEndpoint;
-use crate::job::http_check::PortCheck;
-use crate::mutex::lock;
 use crate::probe::http::TaskPort;
 use crate::probe::service::{self, VersionedAllocation};
 

@@ -11,6 +11,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use rehearse_nomad::directory::AgentWithApi;
+use rehearse_nomad::lists::counted;
 use rehearse_nomad::measure::Measure;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::timeline::{TimelineEventKind, millis};
@@ -20,7 +21,6 @@ use tokio::time::MissedTickBehavior;
 use super::{Workload, WorkloadContext, WorkloadOutcome};
 use crate::failure_kind::StepFailureKind;
 use crate::grammar::{Keyword, MeasurementDefinition};
-use crate::plural::counted;
 
 /// The syntax in scripts.
 pub(super) const WORD: Keyword<Workload> = Keyword {

@@ -4,6 +4,9 @@
 use std::fmt;
 use std::time::{Duration, Instant};
 
+use rehearse_job::ServiceEndpoint;
+use rehearse_job::http_check::{HttpCheck, PortCheck};
+use rehearse_nomad::accept::ConcernKind;
 use serde::{Deserialize, Serialize};
 use tokio::sync::oneshot;
 use tokio::task::JoinSet;
@@ -12,12 +15,9 @@ use tokio::time::MissedTickBehavior;
 use super::instances::{Instance, Instances};
 use super::load_result::{Attempt, RequestLog};
 use super::{Workload, WorkloadContext, WorkloadOutcome};
-use crate::accept::ConcernKind;
 use crate::grammar::{
     ArgumentSyntax, ArgumentType, Keyword, KeywordArguments, MeasurementDefinition,
 };
-use crate::job::ServiceEndpoint;
-use crate::job::http_check::{HttpCheck, PortCheck};
 use crate::probe::http::{GetError, HttpProbeFailure, TaskPort};
 use crate::probe::{own_services, service};
 

@@ -7,8 +7,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+use rehearse_job::ServiceEndpoint;
+use rehearse_job::http_check::PortCheck;
+use rehearse_nomad::accept;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
+use rehearse_nomad::lists::{joined, tally};
 use rehearse_nomad::measure::{Measure, longest_pause};
+use rehearse_nomad::mutex::lock;
 use rehearse_nomad::timeline::{
     RequestSample, RequestSeries, TimelineEventKind, TimelineRecorder, millis,
 };
@@ -18,12 +23,7 @@ use super::instances::{Instance, Instances};
 use super::load::{AllowedRequestLoss, HttpLoad};
 use super::stop_window::StopVerdict;
 use super::{Breach, WorkloadContext, WorkloadOutcome};
-use crate::accept;
 use crate::failure_kind::StepFailureKind;
-use crate::job::ServiceEndpoint;
-use crate::job::http_check::PortCheck;
-use crate::lists::{joined, tally};
-use crate::mutex::lock;
 use crate::probe::http::{GetError, HttpProbeFailure};
 
 /// The longest time without an answer that does not count as a gap. Nomad needs at least 10 s to notice a lost client.

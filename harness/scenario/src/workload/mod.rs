@@ -20,6 +20,8 @@ use std::future::Future;
 use std::time::Duration;
 
 use futures::stream::{FuturesUnordered, StreamExt as _};
+use rehearse_job::{OwnService, ServiceEndpoint};
+use rehearse_nomad::accept::Criteria;
 use rehearse_nomad::directory::{AgentDirectory, AgentWithApi};
 use rehearse_nomad::measure::{Measure, quantile};
 use rehearse_nomad::slowness::EmulationSlowdown;
@@ -30,10 +32,8 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::{oneshot, watch};
 use tokio::task::JoinHandle;
 
-use crate::accept::Criteria;
 use crate::failure_kind::StepFailureKind;
 use crate::grammar::Keyword;
-use crate::job::{OwnService, ServiceEndpoint};
 use crate::step::ActiveFaults;
 
 pub use load::HttpLoad;

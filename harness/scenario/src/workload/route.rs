@@ -1,5 +1,7 @@
 //! A test's way to all instances of a service: for requests at a fixed rate, or for its own connections.
 
+use rehearse_job::http_check::{HttpCheck, PortCheck};
+use rehearse_job::{JobName, ServiceEndpoint};
 use rehearse_nomad::client::SERVER_HOLD;
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::target::Target;
@@ -9,8 +11,6 @@ use tokio::task::JoinSet;
 use super::instances::Instances;
 use super::load::{self, AllowedRequestLoss, CONNECT_WITHIN};
 use super::{HttpLoad, RunningWorkload, WorkloadContext, WorkloadOutcome};
-use crate::job::http_check::{HttpCheck, PortCheck};
-use crate::job::{JobName, ServiceEndpoint};
 use crate::probe::http::TaskPort;
 use crate::step::StepContext;
 

@@ -6,12 +6,11 @@
 
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
+use rehearse_job::json::list;
 use rehearse_nomad::client::cause::STARTED;
 use rehearse_nomad::client::types::{AllocStub, ClientStatus, TaskState, TaskStatus};
 use rehearse_nomad::time_scale::TimeScale;
 use serde_json::Value;
-
-use crate::job::adapt::json::list;
 
 /// For how long a service of the user still gets requests after Nomad has begun to stop it. No proxy learns of that at
 /// once, and most need longer.

@@ -9,6 +9,8 @@ use std::time::Duration;
 
 use rehearse_nomad::client::types::AgentSelf;
 use rehearse_nomad::directory::AgentWithApi;
+use rehearse_nomad::lists::counted;
+use rehearse_nomad::lists::quoted;
 use rehearse_nomad::measure::Measure;
 use rehearse_nomad::poll;
 use rehearse_nomad::spec::AgentName;
@@ -16,8 +18,6 @@ use rehearse_nomad::spec::AgentName;
 use super::{Breach, Workload, WorkloadContext, WorkloadOutcome};
 use crate::failure_kind::StepFailureKind;
 use crate::grammar::{Keyword, MeasurementDefinition};
-use crate::lists::quoted;
-use crate::plural::counted;
 
 /// The syntax in scripts.
 pub(super) const WORD: Keyword<Workload> = Keyword {

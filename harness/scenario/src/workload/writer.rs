@@ -10,6 +10,7 @@ use futures::future::join_all;
 use futures::{FutureExt as _, StreamExt as _, stream};
 use rehearse_nomad::client::{ApiError, SERVER_HOLD};
 use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::lists::counted;
 use rehearse_nomad::measure::{Measure, longest_pause};
 use rehearse_nomad::poll::{self, PollOutcome};
 use rehearse_nomad::timeline::{
@@ -22,7 +23,6 @@ use super::writer_lane::{Lane, Observations, SharedObservations};
 use super::{Breach, Workload, WorkloadContext, WorkloadOutcome};
 use crate::failure_kind::StepFailureKind;
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword, MeasurementDefinition};
-use crate::plural::counted;
 
 /// The syntax in scripts.
 pub(super) const WORD: Keyword<Workload> = Keyword {

@@ -12,6 +12,7 @@ use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use rehearse_nomad::client::{ApiError, SERVER_HOLD};
 use rehearse_nomad::directory::AgentWithApi;
+use rehearse_nomad::mutex::lock;
 use rehearse_nomad::poll;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::timeline::{TimelineEventKind, TimelineRecorder, millis};
@@ -23,7 +24,6 @@ use tokio::time::MissedTickBehavior;
 use super::writer_book::{COUNTER, JobWrites};
 use super::{Breach, WorkloadContext};
 use crate::failure_kind::StepFailureKind;
-use crate::mutex::lock;
 
 /// The time limit of a write: as long as a server may hold it, plus one second.
 const WRITE_WITHIN: Duration = SERVER_HOLD.saturating_add(Duration::from_secs(1));

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use rehearse_cluster::local::StateRoot;
 use rehearse_nomad::environment::Environment;
-use rehearse_scenario::mutex::lock;
+use rehearse_nomad::mutex::lock;
 use rehearse_scenario::step::journal::{RunChange, of_this_process};
 
 use crate::leftovers;

@@ -11,9 +11,9 @@ use rehearse_cluster::docker::{self, Docker};
 use rehearse_cluster::local::{
     ClusterFolderError, LifecycleError, LocalCluster, LocalClusterState, StateRoot, check, list,
 };
+use rehearse_nomad::accept::Criteria;
 use rehearse_nomad::environment::Environment;
 use rehearse_nomad::secrets::RunSecrets;
-use rehearse_scenario::accept::Criteria;
 use rehearse_scenario::runner::{TestInputs, UndoScope};
 
 use crate::cleanup;

@@ -13,7 +13,7 @@ use rehearse_jobspec::jobspec::Values;
 use rehearse_nomad::escape;
 use rehearse_plan::job_check::{JobSourceText, is_job_file};
 use rehearse_plan::lists::quoted;
-use rehearse_scenario::job::ScenarioJobs;
+use rehearse_scenario::job_test::ScenarioJobs;
 
 pub use self::command::RenderCommand;
 use self::outside::RenderedJob;

@@ -4,8 +4,9 @@ mod turns;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use rehearse_scenario::job::{JobStages, JobTestMode, ScenarioJobs};
+use rehearse_job::JobStages;
 use rehearse_scenario::job_test::report::JobOutcomes;
+use rehearse_scenario::job_test::{JobTestMode, ScenarioJobs};
 use rehearse_scenario::report::Report;
 
 pub(crate) use self::turns::Turn;

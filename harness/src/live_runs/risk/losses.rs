@@ -4,12 +4,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures::{StreamExt as _, stream};
+use rehearse_job::JobName;
+use rehearse_job::json::list;
 use rehearse_nomad::client::Api;
 use rehearse_nomad::client::types::AllocStub;
 use rehearse_nomad::spec::AgentName;
 use rehearse_scenario::guard::{CountedJob, ExistingJobs, listed};
-use rehearse_scenario::job::JobName;
-use rehearse_scenario::job::adapt::json::list;
 
 use super::ScenarioRisk;
 

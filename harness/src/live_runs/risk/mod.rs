@@ -5,12 +5,12 @@ mod losses;
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures::future::join_all;
+use rehearse_job::JobName;
 use rehearse_live::attach::{AutoscalingGroup, MachineCapabilities};
 use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_nomad::target::{Capability, Target};
 use rehearse_scenario::fault::Fault;
 use rehearse_scenario::guard::ExistingJobs;
-use rehearse_scenario::job::JobName;
 use rehearse_scenario::report::ranges;
 
 pub(super) use self::losses::read_disks;

@@ -3,8 +3,8 @@
 use rand::SeedableRng as _;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
+use rehearse_nomad::accept::{Acceptance, ConcernKind, Criteria};
 use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject, to_notes};
-use rehearse_scenario::accept::{Acceptance, ConcernKind, Criteria};
 use rehearse_scenario::report::Verdict;
 use rehearse_scenario::runner::{HostProblems, RunRecording};
 use serde_json::{Value, json};

@@ -1,6 +1,6 @@
 //! Runs with known mistakes in their jobs, and what each must report.
 
-use rehearse_scenario::accept::ConcernKind::{
+use rehearse_nomad::accept::ConcernKind::{
     self, Crash, FailedReload, LostRequests, NotStarted, Outage, Unhealthy, Unplaced, WrongResponse,
 };
 

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_job::ScenarioJob;
+use rehearse_job::observed::{JobSymptom, RequestFailureCause};
+use rehearse_nomad::accept::{self, Acceptance, ConcernKind, Criteria};
 use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject};
 
 use super::untested::suspected_substitutes;
 use super::{Diagnosis, RunObservations, stages};
-use crate::accept::{self, Acceptance, ConcernKind, Criteria};
-use crate::job::ScenarioJob;
-use crate::job::observed::{JobSymptom, RequestFailureCause};
 
 /// Why a run is inconclusive after [`AfterAccepted::OthersUntested`].
 pub(crate) const OTHERS_UNTESTED: &str =

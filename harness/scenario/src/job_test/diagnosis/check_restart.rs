@@ -1,13 +1,13 @@
 //! A `check_restart` that ends a task before its program is ready, so that it never becomes healthy.
 
+use rehearse_job::GroupSetting;
+use rehearse_job::json::{blocks, services};
 use rehearse_nomad::finding::RunFinding;
 
 use super::inspect::Inspection;
 use super::instance::Instance;
 use super::{fixable, seconds};
 use crate::failure_kind::StepFailureKind;
-use crate::job::GroupSetting;
-use crate::job::adapt::json::{blocks, services};
 use crate::report::allocations::RestartReason;
 
 impl Instance<'_> {

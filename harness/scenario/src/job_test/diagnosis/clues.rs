@@ -2,12 +2,12 @@
 
 use std::cmp::Reverse;
 
+use rehearse_job::adapt::{JobSettingPath, queries};
+use rehearse_job::json::{blocks, text};
 use rehearse_nomad::finding::RunFinding;
 
 use super::instance::{Instance, InstanceTask};
 use super::problem;
-use crate::job::adapt::json::{blocks, text};
-use crate::job::adapt::{JobSettingPath, queries};
 
 impl Instance<'_> {
     /// Returns the line that the output of a crashed task names.

@@ -2,6 +2,9 @@
 
 use std::time::Duration;
 
+use rehearse_job::adapt::{JobSettingPath, NETWORK_TASK, queries};
+use rehearse_job::observed::JobSymptom;
+use rehearse_job::{DEFAULT_KILL_TIMEOUT_NANOS, GroupSetting, is_poststop};
 use rehearse_nomad::client::cause::EventOfTask as _;
 use rehearse_nomad::client::types::{ClientStatus, DeploymentStatus};
 use rehearse_nomad::finding::RunFinding;
@@ -10,9 +13,6 @@ use super::instance::Instance;
 use super::requests::{Incident, RequestFailureCause, Weight};
 use super::{Diagnosis, Group, RunObservations, fixable, problem, seconds};
 use crate::failure_kind::StepFailureKind;
-use crate::job::adapt::{JobSettingPath, NETWORK_TASK, queries};
-use crate::job::observed::JobSymptom;
-use crate::job::{DEFAULT_KILL_TIMEOUT_NANOS, GroupSetting, is_poststop};
 use crate::report::allocations::{
     ReportedAllocation, ReportedTaskEvent, RestartReason, TaskAttempt,
 };

@@ -2,6 +2,10 @@
 
 use std::path::Path;
 
+use rehearse_job::GroupSetting;
+use rehearse_job::adapt::{is_stand_in, path_in_task_dir, volume_of_client, writable_volumes};
+use rehearse_job::json::{field_texts, list, text};
+use rehearse_job::observed::JobSymptom;
 use rehearse_nomad::client::{Api, ApiError, Query, segment};
 use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::spec::AgentName;
@@ -11,10 +15,6 @@ use serde_json::Value;
 
 use super::instance::Instance;
 use super::{Diagnosis, Group, RunObservations, fixable, problem};
-use crate::job::GroupSetting;
-use crate::job::adapt::json::{field_texts, list, text};
-use crate::job::adapt::{is_stand_in, path_in_task_dir, volume_of_client, writable_volumes};
-use crate::job::observed::JobSymptom;
 use crate::report::allocations::ReportedAllocation;
 
 /// How many folders of an allocation are listed.

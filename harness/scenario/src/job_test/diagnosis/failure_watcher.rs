@@ -4,6 +4,8 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use rehearse_job::adapt::NETWORK_TASK;
+use rehearse_job::healthy_deadline;
 use rehearse_nomad::client::types::{ClientStatus, DeploymentStatus};
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::poll;
@@ -14,8 +16,7 @@ use super::inspect::inspect;
 use super::instance::Instance;
 use super::{Group, History, RunObservations, data, gaps, observe, seconds};
 use crate::failure_kind::StepFailureKind;
-use crate::job::adapt::NETWORK_TASK;
-use crate::job::{JobsAtStart, healthy_deadline};
+use crate::job_test::JobsAtStart;
 use crate::probe::{Condition, DeploymentProbe, own_services};
 use crate::report::allocations::{ReportedAllocation, ReportedTaskEvent, hide_secrets};
 use crate::step::{Step, StepContext, StepError, StepPosition};

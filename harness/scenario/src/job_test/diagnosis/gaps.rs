@@ -1,5 +1,9 @@
 //! Times in which a group had no instance, or in which an instance was replaced.
 
+use rehearse_job::adapt::JobSettingPath;
+use rehearse_job::json::{field_texts, group_and_tasks, list};
+use rehearse_job::observed::JobSymptom;
+use rehearse_job::{GroupSetting, JobKind, ScenarioJob};
 use rehearse_nomad::client::cause;
 use rehearse_nomad::client::types::{ClientStatus, EvalStatus};
 use rehearse_nomad::finding::RunFinding;
@@ -8,10 +12,6 @@ use serde_json::Value;
 use super::instance::Instance;
 use super::requests::{Incident, LATE_MS, RequestFailureCause, Weight};
 use super::{Diagnosis, Group, RunObservations, fixable, problem, seconds};
-use crate::job::adapt::JobSettingPath;
-use crate::job::adapt::json::{field_texts, group_and_tasks, list};
-use crate::job::observed::JobSymptom;
-use crate::job::{GroupSetting, JobKind, ScenarioJob};
 use crate::report::allocations::ReportedAllocation;
 use crate::workload::ServiceLoadResult;
 
@@ -267,7 +267,7 @@ fn only_instance(instance: &Instance<'_>, when: &str, is_hit: bool, has_moved: b
     let or = if is_hit { "" } else { ", or use a `canary`" };
     let mut volumes = list(group.written(alloc), "Tasks")
         .iter()
-        .flat_map(crate::job::adapt::writable_volumes);
+        .flat_map(rehearse_job::adapt::writable_volumes);
     let remedy = if volumes.next().is_some() || lines.has(group.name, &GroupSetting::HostVolume) {
         "it has a volume, so let its users retry".to_owned()
     } else {
@@ -289,7 +289,7 @@ fn stop(group: &Group<'_>, alloc: &ReportedAllocation, at_ms: f64) -> Incident {
     let tasks = list(written, "Tasks");
     let cut_short = alloc.tasks.iter().find_map(|(task, seen)| {
         let end = seen.lives().last()?.end?;
-        (task != crate::job::adapt::NETWORK_TASK && end.is_sigkill()).then_some(task)
+        (task != rehearse_job::adapt::NETWORK_TASK && end.is_sigkill()).then_some(task)
     });
     let mut cause = RequestFailureCause::DelayedStop;
     let finding = if let Some(task) = cut_short

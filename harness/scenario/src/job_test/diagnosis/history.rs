@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use futures::future::join_all;
+use rehearse_job::ScenarioJob;
 use rehearse_nomad::client::Api;
 use rehearse_nomad::client::cause::STARTED;
 use rehearse_nomad::client::types::{AllocStub, ClientStatus};
@@ -17,7 +18,7 @@ use time::format_description::well_known::Rfc3339;
 use tokio::task::JoinSet;
 
 use super::data;
-use crate::job::{JobsAtStart, ScenarioJob};
+use crate::job_test::JobsAtStart;
 use crate::report::allocations::{DETAILS, ReportedAllocation, ReportedTask, ReportedTaskEvent};
 use crate::step::StepContext;
 use crate::step::inputs::StepInputs;

@@ -4,6 +4,10 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
+use rehearse_job::adapt::JobSettingPath;
+use rehearse_job::http_check::PortCheck;
+use rehearse_job::json::{blocks, list, ports, services, tasks, text, text_or};
+use rehearse_job::{ServiceEndpoint, request_of};
 use rehearse_nomad::client::types::ClientStatus;
 use rehearse_nomad::companion::Product;
 use rehearse_nomad::spec::AgentName;
@@ -11,10 +15,6 @@ use rehearse_nomad::timeline::millis;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::job::adapt::JobSettingPath;
-use crate::job::adapt::json::{blocks, list, ports, services, tasks, text, text_or};
-use crate::job::http_check::PortCheck;
-use crate::job::{ServiceEndpoint, request_of};
 use crate::probe::http::{HttpProbeFailure, TaskPort};
 use crate::probe::service::{place, shortened};
 use crate::report::allocations::ReportedAllocation;

@@ -1,5 +1,7 @@
 //! One allocation together with its job's file, and the facts about it that a failure shows.
 
+use rehearse_job::adapt::{JobSettingPath, JobSourceMap, NETWORK_TASK, is_stand_in};
+use rehearse_job::json::{tasks, text};
 use rehearse_nomad::client::cause;
 use rehearse_nomad::escape;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject};
@@ -7,8 +9,6 @@ use serde_json::Value;
 
 use super::inspect::Inspection;
 use super::{Group, RunObservations};
-use crate::job::adapt::json::{tasks, text};
-use crate::job::adapt::{JobSettingPath, JobSourceMap, NETWORK_TASK, is_stand_in};
 use crate::report::allocations::{ReportedAllocation, ReportedTask};
 
 /// How many lines of a task's output a message has. The page has more.

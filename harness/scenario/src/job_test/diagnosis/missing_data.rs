@@ -1,11 +1,11 @@
 //! Says what a template waits for. Nomad's event names it, also if the template computes the name.
 
 use rehearse_hcl::nearest;
+use rehearse_job::adapt::{Assumption, has_word, queries};
 use rehearse_nomad::finding::RunFinding;
 
 use super::instance::Instance;
 use super::problem;
-use crate::job::adapt::{Assumption, has_word, queries};
 
 impl Instance<'_> {
     pub(super) fn missing_data(&self) -> Option<RunFinding> {

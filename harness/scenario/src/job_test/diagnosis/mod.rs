@@ -26,6 +26,10 @@ mod untested;
 
 use std::collections::BTreeMap;
 
+use rehearse_job::adapt::{JobSettingPath, NETWORK_TASK};
+use rehearse_job::json::{list, text};
+use rehearse_job::observed::{JobSymptom, RequestFailureCause};
+use rehearse_job::{GroupSetting, ScenarioJob, UserJobVersion};
 use rehearse_nomad::client::types::ClientStatus;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject};
 use serde_json::Value;
@@ -36,10 +40,6 @@ use self::history::History;
 pub(crate) use self::observe::{RunObservations, observe};
 pub(crate) use self::untested::{blocked_for_scenario, suspects, take_untested, unfinished};
 use crate::failure_kind::StepFailureKind;
-use crate::job::adapt::json::{list, text};
-use crate::job::adapt::{JobSettingPath, NETWORK_TASK};
-use crate::job::observed::{JobSymptom, RequestFailureCause};
-use crate::job::{GroupSetting, ScenarioJob, UserJobVersion};
 use crate::report::allocations::ReportedAllocation;
 use crate::workload::ServiceLoadResult;
 use crate::workload::load::AllowedRequestLoss;
@@ -151,7 +151,7 @@ impl RunObservations {
         let groups = self.jobs.iter().flat_map(|job| job.last().groups());
         number >= 20_000
             || groups
-                .flat_map(crate::job::adapt::json::ports)
+                .flat_map(rehearse_job::json::ports)
                 .any(|port| port["Value"] == number)
     }
 

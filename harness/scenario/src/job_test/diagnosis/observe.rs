@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use rehearse_job::http_check::PortCheck;
+use rehearse_job::{ScenarioJob, ServiceEndpoint};
 use rehearse_nomad::client::Query;
 use rehearse_nomad::client::types::{Deployment, Evaluation};
 use rehearse_nomad::directory::AgentDirectory;
@@ -12,8 +14,7 @@ use serde::{Deserialize, Serialize};
 use super::FailureWatcher;
 use super::inspect::{ANSWER_WITHIN, Inspection, inspect};
 use crate::fault::Fault;
-use crate::job::http_check::PortCheck;
-use crate::job::{JobTestMode, ScenarioJob, ScenarioJobs, ServiceEndpoint};
+use crate::job_test::{JobTestMode, ScenarioJobs};
 use crate::probe::http::{HttpProbeFailure, TaskPort};
 use crate::probe::own_services::ask_all;
 use crate::probe::{Condition, HttpCheck, service};
@@ -269,7 +270,7 @@ impl RunObservations {
         for ReportedAllocation { id, tasks, .. } in &mut self.allocations {
             let id = &*id;
             for (name, task) in tasks {
-                if name != crate::job::adapt::NETWORK_TASK
+                if name != rehearse_job::adapt::NETWORK_TASK
                     && !task.lives().is_empty()
                     && task.output.as_ref().is_none_or(Vec::is_empty)
                 {

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_job::json::field_texts;
+use rehearse_job::observed::ObservedJob;
 use rehearse_nomad::timeline::millis;
 
 use super::instance::Instance;
 use super::{Group, RunObservations, diagnose, stages, untested};
-use crate::job::adapt::json::field_texts;
-use crate::job::observed::ObservedJob;
 
 impl RunObservations {
     pub(crate) fn observed(&self) -> BTreeMap<String, ObservedJob> {

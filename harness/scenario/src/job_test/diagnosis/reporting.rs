@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_job::adapt::{NETWORK_TASK, is_stand_in};
+use rehearse_job::json::{list, text};
+use rehearse_nomad::accept::{self, Acceptance, ConcernKind, Criteria};
 use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject};
 
-use crate::accept::{self, Acceptance, ConcernKind, Criteria};
-use crate::job::ScenarioJobs;
-use crate::job::adapt::json::{list, text};
-use crate::job::adapt::{NETWORK_TASK, is_stand_in};
+use crate::job_test::ScenarioJobs;
 use crate::report::allocations::ReportedAllocation;
 use crate::report::{Report, Verdict};
 use crate::scenario::Scenario;
@@ -167,7 +167,7 @@ pub(crate) fn tested(
     }
     let has_http = scenario_jobs
         .endpoints()
-        .any(|endpoint| matches!(endpoint.check, crate::job::http_check::PortCheck::Http(_)));
+        .any(|endpoint| matches!(endpoint.check, rehearse_job::http_check::PortCheck::Http(_)));
     let loads = scenario.steps.iter().filter_map(|step| match step {
         Step::Load(start) => Some(start.load.is_check),
         _ => None,

@@ -2,37 +2,38 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_job::http_check::PortCheck;
+use rehearse_job::observed::JobSymptom;
+use rehearse_job::{GroupSetting, ServiceEndpoint};
+use rehearse_nomad::accept::ConcernKind;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject};
+use rehearse_nomad::lists::counted;
 
 use super::instance::Instance;
 use super::observe::WrongAnswer;
 use super::{Diagnosis, Group, RunObservations, problem};
-use crate::accept::ConcernKind;
 use crate::failure_kind::StepFailureKind;
-use crate::job::http_check::PortCheck;
-use crate::job::observed::JobSymptom;
-pub(super) use crate::job::observed::RequestFailureCause;
-use crate::job::{GroupSetting, ServiceEndpoint};
-use crate::plural::counted;
 use crate::probe::http::{GetError, HttpProbeFailure};
 use crate::report::allocations::ReportedAllocation;
 use crate::workload::load::AllowedRequestLoss;
 use crate::workload::{FailedRequest, ServiceLoadResult};
+pub(super) use rehearse_job::observed::RequestFailureCause;
 
 /// How much earlier than its event something may have happened.
 const EARLY_MS: f64 = 1_000.0;
 /// How long programs may take to start, and others to find them.
 pub(super) const LATE_MS: f64 = 15_000.0;
 
-impl RequestFailureCause {
-    fn kind(self) -> StepFailureKind {
-        match self {
-            Self::EarlyCheck | Self::Start | Self::DelayedStop => StepFailureKind::TooLate,
-            Self::WrongAnswer(_) => StepFailureKind::WrongAnswer,
-            Self::Crash | Self::Restart | Self::Outage | Self::Stop => {
-                StepFailureKind::MistakeInJob
-            }
-        }
+fn failure_kind(cause: RequestFailureCause) -> StepFailureKind {
+    match cause {
+        RequestFailureCause::EarlyCheck
+        | RequestFailureCause::Start
+        | RequestFailureCause::DelayedStop => StepFailureKind::TooLate,
+        RequestFailureCause::WrongAnswer(_) => StepFailureKind::WrongAnswer,
+        RequestFailureCause::Crash
+        | RequestFailureCause::Restart
+        | RequestFailureCause::Outage
+        | RequestFailureCause::Stop => StepFailureKind::MistakeInJob,
     }
 }
 
@@ -309,7 +310,7 @@ pub(super) fn explain<'i>(
         let finding = first.finding.followed_by(total.cost(all));
         Diagnosis {
             details: first.details,
-            kind: first.cause.kind(),
+            kind: failure_kind(first.cause),
             symptom: Some(JobSymptom::Incident(first.cause)),
             ..Diagnosis::new(&first.group.0, finding, total.weight == Weight::Fails)
         }
@@ -360,10 +361,10 @@ pub(super) fn wrong_answer(seen: &RunObservations, answer: &WrongAnswer) -> Opti
 mod tests {
     use std::time::Duration;
 
+    use rehearse_job::{OwnService, ScenarioJob};
     use serde_json::json;
 
     use super::*;
-    use crate::job::{OwnService, ScenarioJob};
 
     #[test]
     fn a_batch_job_is_not_blamed_for_failed_requests() {

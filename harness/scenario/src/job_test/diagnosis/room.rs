@@ -1,14 +1,14 @@
 //! Judges the instances that found no node during a fault. Only a twin with production's room can fail a job for that.
 
+use rehearse_job::json::count;
+use rehearse_job::observed::JobSymptom;
 use rehearse_nomad::client::cause;
+use rehearse_nomad::lists::counted;
+use rehearse_nomad::lists::quoted;
 use rehearse_nomad::twin::CAPACITY_COMMAND;
 
 use super::gaps::limiting_settings;
 use super::{Diagnosis, RunObservations};
-use crate::job::adapt::json::count;
-use crate::job::observed::JobSymptom;
-use crate::lists::quoted;
-use crate::plural::counted;
 use crate::step::UnplacedGroup;
 
 /// Leaves out the jobs of which `known` says that they find no node.

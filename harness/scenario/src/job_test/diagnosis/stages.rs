@@ -1,12 +1,13 @@
 //! Reads from the events of each task how far it has got.
 
+use rehearse_job::ScenarioJob;
+use rehearse_job::adapt::is_stand_in;
+use rehearse_job::json::{count, tasks, text};
+use rehearse_job::observed::JobSymptom;
+use rehearse_job::stage::{JobStages, TaskProgress, TaskStage};
+
 use super::instance::{Instance, InstanceTask};
 use super::{Diagnosis, RunObservations};
-use crate::job::ScenarioJob;
-use crate::job::adapt::is_stand_in;
-use crate::job::adapt::json::{count, tasks, text};
-use crate::job::observed::JobSymptom;
-use crate::job::stage::{JobStages, TaskProgress, TaskStage};
 
 /// Returns the stages of the newest version of a job that has allocations in this run.
 pub(super) fn of_job(

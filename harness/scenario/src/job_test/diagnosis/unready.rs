@@ -2,6 +2,11 @@
 
 use std::net::SocketAddr;
 
+use rehearse_job::adapt::JobSettingPath;
+use rehearse_job::healthy_deadline;
+use rehearse_job::json::{blocks, services, strings, text, unknown_port};
+use rehearse_job::observed::JobSymptom;
+use rehearse_job::stage::TaskStage;
 use rehearse_nomad::client::types::ClientStatus;
 use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::timeline::millis;
@@ -11,11 +16,6 @@ use super::inspect::{CheckResponse, Inspection};
 use super::instance::{Instance, InstanceTask};
 use super::{Diagnosis, Group, ReportedAllocation, RunObservations, crashes, problem, seconds};
 use crate::failure_kind::StepFailureKind;
-use crate::job::adapt::JobSettingPath;
-use crate::job::adapt::json::{blocks, services, strings, text, unknown_port};
-use crate::job::healthy_deadline;
-use crate::job::observed::JobSymptom;
-use crate::job::stage::TaskStage;
 use crate::probe::http::{GetError, HttpProbeFailure};
 use crate::report::allocations::ReportedTaskEvent;
 

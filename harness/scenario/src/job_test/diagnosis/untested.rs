@@ -4,16 +4,16 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use rehearse_job::ScenarioJob;
+use rehearse_job::adapt::{Substitute, TaskFailure, queries, runs_in_client_network};
+use rehearse_job::json::{list, text, texts, unknown_port};
+use rehearse_job::stage::TaskStage;
+use rehearse_nomad::accept::ConcernKind;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject};
 use serde_json::Value;
 
 use super::instance::{Instance, InstanceTask};
 use super::{Diagnosis, Group, RunObservations, crashes, gaps};
-use crate::accept::ConcernKind;
-use crate::job::ScenarioJob;
-use crate::job::adapt::json::{list, text, texts, unknown_port};
-use crate::job::adapt::{Substitute, TaskFailure, queries, runs_in_client_network};
-use crate::job::stage::TaskStage;
 use crate::report::allocations::{ReportedAllocation, ReportedTaskEvent};
 
 /// Takes the failures that a substitute can explain out of the diagnoses. Returns what to report in their place: for

@@ -3,7 +3,7 @@
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 
 use super::outcome::{JobOutcomes, JobResult};
-use crate::job::JobTestMode;
+use crate::job_test::JobTestMode;
 use crate::report::{Report, Verdict, distinct};
 
 /// Returns each annotation with its level. Only a job that has failed gets an error.

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_nomad::accept::Acceptance;
 use rehearse_nomad::finding::RunFindingKind;
 
 use super::outcome::JobOutcomes;
-use crate::accept::Acceptance;
-use crate::job::JobTestMode;
+use crate::job_test::JobTestMode;
 use crate::report::Verdict;
 
 pub(super) const INTRODUCTION: &str =

@@ -10,6 +10,7 @@ mod trial;
 
 use rehearse_nomad::escape::{self, html as escaped};
 use rehearse_nomad::finding::{RunFinding, RunFindingKind, to_notes};
+use rehearse_nomad::lists::counted;
 use serde_json::{Value, json};
 
 pub use self::annotations::annotations;
@@ -17,8 +18,7 @@ pub use self::outcome::JobOutcomes;
 use self::outcome::{JobOutcome, JobResult};
 use self::row::{SKIPPED, names, short_name};
 use self::trial::Evidence;
-use crate::job::JobTestMode;
-use crate::plural::counted;
+use crate::job_test::JobTestMode;
 use crate::report::html::{escaped_with_code, tables};
 use crate::report::text::{accepted_entries, total_line};
 use crate::report::{JobTableHtml, Report, Verdict, assumptions, distinct};

@@ -3,11 +3,11 @@
 use std::fmt;
 use std::sync::Arc;
 
+use rehearse_nomad::accept::Criteria;
 use rehearse_nomad::finding::{FileLocation, RunFinding};
 
 use super::trial::{Evidence, Trial};
-use crate::accept::Criteria;
-use crate::job::JobTestMode;
+use crate::job_test::JobTestMode;
 use crate::report::{Report, Verdict};
 
 /// The worst of several results counts, in this order.

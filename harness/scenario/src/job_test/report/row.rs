@@ -1,11 +1,11 @@
 //! How the outcome of one job is shown.
 
+use rehearse_nomad::accept::{Acceptance, ConcernKind};
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
+use rehearse_nomad::lists::counted;
 
 use super::outcome::{JobOutcome, JobResult, OutcomeSubject};
 use super::trial::Evidence;
-use crate::accept::{Acceptance, ConcernKind};
-use crate::plural::counted;
 use crate::report::Report;
 use crate::report::text::{accepted_entries, details_of_job};
 

@@ -1,11 +1,11 @@
+use Verdict::{Failed, Inconclusive, Passed};
+use rehearse_job::adapt::Assumption;
+use rehearse_nomad::accept::ConcernKind;
 use rehearse_nomad::finding::RunFindingSubject;
 
 use super::*;
-use crate::accept::ConcernKind;
-use crate::job::adapt::Assumption;
 use crate::report::{Report, index_page, markdown_summary};
 use crate::scenario::{JOB_START, Scenario};
-use Verdict::{Failed, Inconclusive, Passed};
 
 fn run(job: &str, scenario: &str, verdict: Verdict, findings: Vec<RunFinding>) -> Report {
     let mut report = Report::not_started(&Scenario::new(scenario, ""), 1, "", None);

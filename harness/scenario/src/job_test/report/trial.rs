@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
+use rehearse_job::adapt::STAND_INS;
+use rehearse_job::stage::TaskStage;
+use rehearse_nomad::accept::{self, Acceptance, ConcernKind, Criteria};
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 
-use crate::accept::{self, Acceptance, ConcernKind, Criteria};
-use crate::job::adapt::STAND_INS;
-use crate::job::stage::TaskStage;
 use crate::job_test::diagnosis::reporting::attach_entry;
 use crate::report::{Report, Verdict, assumptions};
 use crate::scenario::JOB_START;

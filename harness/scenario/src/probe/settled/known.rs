@@ -10,7 +10,7 @@ use super::objects::{Alloc, Group, Presence, Registration, Scheduler, SettledPro
 use super::rules::SchedulerRule;
 use super::view::View;
 
-pub(crate) struct KnownBug {
+pub struct KnownBug {
     /// It identifies the bug in stored reports, so it must not change, and has no parentheses.
     title: &'static str,
     /// The first affected version, as far as it is known.
@@ -351,7 +351,7 @@ pub(super) fn identify(
 
 impl KnownBug {
     /// Returns the bug that a report names.
-    pub(crate) fn named(name: &str) -> Option<&'static Self> {
+    pub fn named(name: &str) -> Option<&'static Self> {
         let title = name.split(" (").next()?;
         let title = if FORMER_TITLES.contains(&title) {
             NOT_REPLACED
@@ -361,12 +361,12 @@ impl KnownBug {
         KNOWN_BUGS.iter().find(|bug| bug.title == title)
     }
 
-    pub(crate) fn title(&self) -> &'static str {
+    pub fn title(&self) -> &'static str {
         self.title
     }
 
     /// Returns the version whose changelog has the fix.
-    pub(crate) fn fixed_in(&self) -> Option<&Version> {
+    pub fn fixed_in(&self) -> Option<&Version> {
         match &self.fix {
             Fix::In(version, _) => Some(version),
             Fix::Unknown(..) => None,

@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use rehearse_job::JobName;
 use rehearse_nomad::client::{Api, Query};
 
 use super::objects::{Alloc, SettledProbeJob};
 use super::view::View;
-use crate::job::JobName;
 use crate::step::StepContext;
 
 const RESPONSE_WITHIN: Duration = Duration::from_secs(1);

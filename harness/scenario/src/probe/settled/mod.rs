@@ -20,16 +20,18 @@ use async_trait::async_trait;
 use rehearse_nomad::client::ApiError;
 use rehearse_nomad::client::types::NodeStatus;
 use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::lists::counted;
+use rehearse_nomad::lists::first_few;
 use rehearse_nomad::poll::{self, PollOutcome};
 use rehearse_nomad::target::{Capability, Target};
 use serde::Serialize;
 
-pub(crate) use self::known::KnownBug;
+pub use self::known::KnownBug;
 pub(crate) use self::last_seen::remember_allocations;
 use self::objects::SettledProbeJob;
 use self::read::Selection;
 pub use self::read::read_health;
-pub(crate) use self::rules::SchedulerRule;
+pub use self::rules::SchedulerRule;
 use self::view::View;
 pub(crate) use self::violation::{Violation, Violations};
 use self::wanted::{State, Wait, Wanted};
@@ -38,8 +40,6 @@ use super::health::AllocationCheckStatus;
 use super::look::answer;
 use super::{Condition, Probe};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
-use crate::lists::first_few;
-use crate::plural::counted;
 use crate::step::{JobLifetime, StepContext, fresh};
 
 /// Longer than the 200 ms for which clients batch their updates, and the 250 ms of the deployment watcher.
@@ -333,7 +333,7 @@ impl Probe for SettledProbe {
 /// Waits outside of a run until a job has settled, and waits for nothing. The `faulty` agents are not asked.
 pub fn wait_until_whole<'a>(
     target: &'a dyn Target,
-    job: &'a crate::job::JobName,
+    job: &'a rehearse_job::JobName,
     faulty: &'a BTreeSet<rehearse_nomad::spec::AgentName>,
     within: Duration,
 ) -> futures::future::BoxFuture<'a, Result<(), poll::PollError>> {

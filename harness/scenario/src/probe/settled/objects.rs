@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rehearse_job::JobName;
 use rehearse_jobspec::types::Constraint;
 use rehearse_nomad::client::types::{
     AllocStub, ClientStatus, JobStatus, Node as NodeInfo, TaskStatus, UpdateStrategy,
@@ -9,7 +10,6 @@ use rehearse_nomad::client::types::{
 use serde::Deserialize;
 use serde_json::Value;
 
-use crate::job::JobName;
 use crate::probe::health::{self, AllocationCheckStatus, AllocationHealth};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
@@ -294,7 +294,7 @@ impl Alloc {
         }
         for (name, task) in &self.task_states {
             let events = task.events.iter().map(|event| &event.event_type);
-            text += &format!("; `{name}`: {}", crate::lists::joined(events));
+            text += &format!("; `{name}`: {}", rehearse_nomad::lists::joined(events));
         }
         text
     }

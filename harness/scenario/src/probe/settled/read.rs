@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures::{StreamExt as _, TryStreamExt as _, stream};
+use rehearse_job::JobName;
+use rehearse_job::json::{list, text};
 use rehearse_nomad::client::types::{ClientStatus, Evaluation};
 use rehearse_nomad::client::{Api, ApiError, Query, segment};
 use rehearse_nomad::companion::{Companion, Product};
@@ -16,8 +18,6 @@ use super::objects::{
     Alloc, Group, Presence, Registration, Scheduler, Service, SettledProbeJob, SettledProbeNode,
 };
 use super::view::{Fit, View};
-use crate::job::JobName;
-use crate::job::adapt::json::{list, text};
 use crate::probe::health::{AllocationCheckStatus, AllocationHealth};
 
 const AT_ONCE: usize = 8;

@@ -1,19 +1,19 @@
 //! What must be true of a cluster that has nothing left to do. Everything here is a pure function of a [`View`].
 
 use rehearse_nomad::client::types::{DeploymentStatus, EvalStatus, JobStatus};
+use rehearse_nomad::lists::tally;
 use serde::{Deserialize, Serialize};
 
 use super::feasibility::{DIMENSIONS, booked_on, collisions, is_feasible, unmet_constraint};
 use super::objects::{Alloc, Group, Presence, SettledProbeJob};
 use super::view::View;
 use super::wanted::Wanted;
-use crate::lists::tally;
 use crate::probe::deployment::in_words;
 
 /// A rule that must hold on a cluster whose scheduler has nothing left to do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum SchedulerRule {
+pub enum SchedulerRule {
     Clients,
     Drain,
     Evaluations,

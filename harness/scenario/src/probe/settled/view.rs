@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rehearse_job::JobName;
 use rehearse_nomad::client::cause::{self, AllocationFailureReason};
 use rehearse_nomad::client::types::{
     ClientStatus, Deployment, DeploymentStatus, Eligibility, EvalStatus, Evaluation, NodeStatus,
@@ -9,7 +10,6 @@ use rehearse_nomad::client::types::{
 use serde::Deserialize;
 
 use super::objects::{Alloc, Group, Presence, Registration, SettledProbeJob, SettledProbeNode};
-use crate::job::JobName;
 use crate::probe::health::{AllocationCheckStatus, AllocationHealth};
 
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]

@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use rehearse_job::JobName;
 use rehearse_nomad::client::types::Evaluation;
+use rehearse_nomad::lists::joined_if_any;
 use serde::{Deserialize, Serialize};
 
 use super::last_seen::LastSeen;
@@ -11,15 +13,13 @@ use super::objects::{Alloc, SettledProbeJob};
 use super::view::View;
 use super::wanted::Wanted;
 use super::{SchedulerRule, known, rules};
-use crate::job::JobName;
-use crate::lists::joined_if_any;
 use crate::probe::evaluation_details;
 use crate::probe::evidence::instant_of;
 use crate::step::StepContext;
 
 /// A job that breaks a rule, with the evidence, which a later garbage collection would remove.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Violation {
+pub struct Violation {
     pub rule: SchedulerRule,
     /// The ID under which the job was submitted, followed by `@` and its namespace unless that is the default one.
     pub job: String,

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use rehearse_nomad::escape::html as escaped;
+use rehearse_nomad::lists::counted;
+use rehearse_nomad::lists::tally;
 
 use super::escaped_with_code;
 use super::tables::{code, folded, section, table, table_row};
-use crate::lists::tally;
-use crate::plural::counted;
 use crate::step::capacity::result::{
     CapacityEvent, CapacityResult, CaseOutcome, EffectKind, GroupName, NodeUse,
 };

@@ -2,11 +2,11 @@
 
 use rehearse_nomad::escape::html as escaped;
 use rehearse_nomad::finding::RunFindingKind;
+use rehearse_nomad::lists::counted;
 use rehearse_nomad::spec::Role;
 
 use super::tables::{code, enclosed};
 use super::{escaped_with_code, format_ms};
-use crate::plural::counted;
 use crate::report::Report;
 
 pub(super) fn head(report: &Report) -> String {

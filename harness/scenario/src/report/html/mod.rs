@@ -9,9 +9,9 @@ mod index;
 mod lanes;
 mod legend;
 mod measures;
-mod page;
+pub mod page;
 mod scale;
-pub(crate) mod tables;
+pub mod tables;
 
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::timeline::Timeline;
@@ -20,7 +20,7 @@ use super::allocations::ReportedAllocation;
 use super::{Report, scheduler};
 
 pub use index::{JobTableHtml, index_page};
-pub(crate) use page::{escaped_with_code, format_ms, page};
+pub use page::{escaped_with_code, format_ms, page};
 
 /// Returns the page of one run.
 pub fn run_page(report: &Report, timeline: &Timeline) -> String {

@@ -4,7 +4,7 @@ use rehearse_nomad::escape::html as escaped;
 
 /// Returns a complete page. Its content security policy forbids scripts and external files, so a script that
 /// somehow got into the page, e.g. in a name, would not run.
-pub(crate) fn page(title: &str, body: &str) -> String {
+pub fn page(title: &str, body: &str) -> String {
     format!(
         "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n\
          <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n\
@@ -20,7 +20,7 @@ pub(crate) fn page(title: &str, body: &str) -> String {
 }
 
 /// Like [`escaped`], but formats text between backticks as code.
-pub(crate) fn escaped_with_code(raw: &str) -> String {
+pub fn escaped_with_code(raw: &str) -> String {
     let (mut html, mut rest) = (String::new(), raw);
     while let Some((before, after)) = rest.split_once('`')
         && let Some((code, after)) = after.split_once('`')
@@ -33,7 +33,7 @@ pub(crate) fn escaped_with_code(raw: &str) -> String {
 }
 
 /// Formats a duration, e.g. `83 ms`, `1.93 s` or `4 min 10 s`.
-pub(crate) fn format_ms(ms: f64) -> String {
+pub fn format_ms(ms: f64) -> String {
     if ms < 10.0 && ms.fract() != 0.0 {
         format!("{ms:.1} ms")
     } else if ms < 1_000.0 {

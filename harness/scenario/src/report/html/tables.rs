@@ -166,32 +166,32 @@ pub(super) fn code(text: &str) -> String {
 }
 
 /// Puts HTML between tags. Without any, the tags are left out, too.
-pub(crate) fn enclosed(open: &str, inside: &str, close: &str) -> String {
+pub fn enclosed(open: &str, inside: &str, close: &str) -> String {
     if inside.is_empty() {
         return String::new();
     }
     format!("{open}{inside}{close}")
 }
 
-pub(crate) fn section(title: &str, inside: &str) -> String {
+pub fn section(title: &str, inside: &str) -> String {
     let open = format!("<section class=\"card\">\n<h2>{title}</h2>\n");
     enclosed(&open, inside, "</section>\n")
 }
 
 /// Returns a section that is closed until the reader opens it.
-pub(crate) fn folded(title: &str, inside: &str) -> String {
+pub fn folded(title: &str, inside: &str) -> String {
     let open = format!("<details class=\"card\">\n<summary>{title}</summary>\n");
     enclosed(&open, inside, "</details>\n")
 }
 
 /// The items are HTML.
-pub(crate) fn list(items: impl IntoIterator<Item = String>) -> String {
+pub fn list(items: impl IntoIterator<Item = String>) -> String {
     let items = items.into_iter().map(|item| format!("<li>{item}</li>\n"));
     enclosed("<ul>\n", &String::from_iter(items), "</ul>\n")
 }
 
 /// The cells are HTML.
-pub(crate) fn table_row(cells: &[String]) -> String {
+pub fn table_row(cells: &[String]) -> String {
     format!("<tr><td>{}</td></tr>\n", cells.join("</td><td>"))
 }
 
@@ -202,7 +202,7 @@ fn table_section(title: &str, head: &[&str], rows: &str) -> String {
     section(title, &table(head, rows))
 }
 
-pub(crate) fn table(head: &[&str], rows: &str) -> String {
+pub fn table(head: &[&str], rows: &str) -> String {
     let head: String = head.iter().map(|cell| format!("<th>{cell}</th>")).collect();
     format!(
         "<div class=\"wide\"><table>\n<thead><tr>{head}</tr></thead>\n<tbody>\n{rows}</tbody>\n\

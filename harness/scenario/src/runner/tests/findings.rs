@@ -1,10 +1,11 @@
 //! Findings stay data from the request to `result.json`, whatever their texts say.
 
+use rehearse_job::ScenarioJob;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject};
 use serde_json::json;
 
 use super::*;
-use crate::job::{ScenarioJob, ScenarioJobs};
+use crate::job_test::ScenarioJobs;
 use crate::report::schema::schema_errors;
 use crate::report::{terminal_summary, to_json};
 

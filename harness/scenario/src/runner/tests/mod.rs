@@ -11,6 +11,7 @@ use rehearse_nomad::target::{AgentState, Capability};
 use super::*;
 use crate::fake::{Defects, FakeTarget, lock};
 use crate::fault::Fault;
+use crate::files::PAGE;
 use crate::pick::AgentSelector;
 use crate::probe::{Condition, NodesProbe};
 use crate::step::{
@@ -319,7 +320,8 @@ async fn a_slow_disk_only_explains_failures_caused_by_time() {
             seen: diagnosis::RunObservations::default(),
             load,
         };
-        let (judged, reason) = recording.judge(&crate::accept::Criteria::default(), &mut notes);
+        let (judged, reason) =
+            recording.judge(&rehearse_nomad::accept::Criteria::default(), &mut notes);
         assert_eq!(judged, verdict);
         // A result that stays has the problem in its notes.
         let is_noted = notes.iter().any(|note| note.text.contains("disk was slow"));
@@ -727,7 +729,7 @@ async fn a_load_finds_its_instances_although_a_server_is_behind() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_request_lost_at_a_stopping_instance_is_lost_until_that_is_accepted() {
-    let entry = crate::accept::ConcernKind::LostRequests.of("whoami");
+    let entry = rehearse_nomad::accept::ConcernKind::LostRequests.of("whoami");
     for (accepted, verdict) in [(vec![], Verdict::Failed), (vec![entry], Verdict::Passed)] {
         let defects = Defects {
             service_fails_after: Some(10),
@@ -940,7 +942,7 @@ async fn a_silent_server_is_asked_only_once_by_all_directories_of_a_cluster() {
     let target = fake(Defects::default()).await;
     let asked = &std::sync::Mutex::new(Vec::new());
     let nodes = |api: rehearse_nomad::client::Api| async move {
-        crate::mutex::lock(asked).push(api.addr().to_owned());
+        rehearse_nomad::mutex::lock(asked).push(api.addr().to_owned());
         api.timeout(Duration::from_secs(1)).nodes().await
     };
     let first = AgentDirectory::of(&target).all()[0].clone();
@@ -953,7 +955,7 @@ async fn a_silent_server_is_asked_only_once_by_all_directories_of_a_cluster() {
         assert!(matches!(read, Ok(MaybeStale::Consistent(_))), "{read:?}");
         AgentDirectory::of(&target).ask(nodes).await.unwrap();
     }
-    let times = crate::mutex::lock(asked)
+    let times = rehearse_nomad::mutex::lock(asked)
         .iter()
         .filter(|addr| *addr == first.api.addr())
         .count();

@@ -3,12 +3,12 @@
 use hcl_edit::Span as _;
 use hcl_edit::structure::{Block, Body};
 use rehearse_nomad::client::DEFAULT_NAMESPACE;
+use rehearse_nomad::lists::quoted;
 use rehearse_nomad::spec::Role;
 use rehearse_nomad::spelling::suggest;
 
 use crate::fault::Fault;
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword, KeywordArguments};
-use crate::lists::quoted;
 use crate::pick::{self, AgentSelector, has_role};
 use crate::probe::PROBES;
 use crate::probe::bound::{BOUND_ARGUMENTS, CountBound};

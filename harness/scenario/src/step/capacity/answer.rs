@@ -1,13 +1,13 @@
 //! Puts the result into sentences, and gives the verdict.
 
+use rehearse_nomad::accept::Criteria;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
+use rehearse_nomad::lists::counted;
+use rehearse_nomad::lists::first_few;
 
 use super::result::{CapacityCase, CapacityResult, CaseOutcome, EffectKind, SharedEffect};
 use super::{NAMES_MAX, some_of};
-use crate::accept::Criteria;
 use crate::failure_kind::StepFailureKind;
-use crate::lists::first_few;
-use crate::plural::counted;
 use crate::step::StepError;
 
 /// How many sentences of one kind a summary gets. The page and `result.json` have all.

@@ -3,16 +3,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures::{StreamExt as _, TryStreamExt as _, stream};
+use rehearse_job::JobName;
 use rehearse_nomad::client::types::DesiredStatus;
 use rehearse_nomad::client::{ApiError, Query};
+use rehearse_nomad::lists::tally;
 
 use super::census::Census;
 use super::refusal::{self, Refusal};
 use super::result::GroupName;
 use super::server::{AT_ONCE, SealedServer};
 use super::stored::ListedAllocation;
-use crate::job::JobName;
-use crate::lists::tally;
 use crate::step::StepError;
 
 /// No client reports here. So a new allocation stays pending, and a stopped one keeps running.

@@ -3,15 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use futures::{StreamExt as _, TryStreamExt as _, stream};
+use rehearse_job::JobName;
 use rehearse_nomad::client::types::{DesiredStatus, EvalStatus, NodeStatus, NodeStub};
 use rehearse_nomad::client::{ApiError, Query, segment};
+use rehearse_nomad::lists::tally;
 
 use super::refusal::{self, Refusal};
 use super::result::GroupName;
 use super::server::{AT_ONCE, SealedServer};
 use super::stored::{Doubt, ListedAllocation, Room, Scheduler, StoredJob, StoredNode};
-use crate::job::JobName;
-use crate::lists::tally;
 
 /// The allocations that have room on their nodes.
 const LIVE: &str = r#"ClientStatus == "pending" or ClientStatus == "running""#;

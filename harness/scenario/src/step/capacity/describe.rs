@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
+use rehearse_nomad::lists::counted;
+use rehearse_nomad::lists::tally;
 
 use super::census::Census;
 use super::effects::Effects;
@@ -10,8 +12,6 @@ use super::result::{CapacityCase, CapacityResult, EffectKind, LoneGroup, NodeUse
 use super::some_of;
 use super::stored::Scheduler;
 use super::zones::Zones;
-use crate::lists::tally;
-use crate::plural::counted;
 
 pub(super) fn about_zones(zones: &Zones) -> Vec<RunFinding> {
     let mut texts = Vec::new();

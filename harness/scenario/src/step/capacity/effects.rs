@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_nomad::lists::tally;
+
 use super::attempt::{Attempt, Shortfall};
 use super::census::Census;
 use super::result::{CapacityCase, CapacityEvent, EffectKind, GroupEffect, GroupName};
 use super::stored::{Doubt, Scheduler};
-use crate::lists::tally;
 
 const NO_ATTEMPT: &str = "the scheduler has not looked for a place, as it may during a deployment";
 const HELD_ROOM: &str =

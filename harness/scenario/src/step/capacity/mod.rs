@@ -19,6 +19,7 @@ use std::fmt;
 use std::time::{Duration, Instant};
 
 use rehearse_nomad::finding::RunFinding;
+use rehearse_nomad::lists::{first_few, quoted};
 use rehearse_nomad::target::Capability;
 use rehearse_nomad::timeline::{TimelineEventKind, TimelineRecorder};
 use rehearse_nomad::twin::OriginalCluster;
@@ -34,7 +35,6 @@ use self::server::SealedServer;
 use self::zones::Zones;
 use super::{Action, Step, StepContext, StepError, StepSyntax};
 use crate::grammar::{ArgumentSyntax, ArgumentType, Topic};
-use crate::lists::{first_few, quoted};
 
 /// The limits, for which docs/measured.md has a time.
 const NODES_MAX: usize = 2_500;

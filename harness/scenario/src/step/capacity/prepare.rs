@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_job::JobName;
 use rehearse_nomad::client::types::{DesiredStatus, NodeStatus, NodeStub};
 use rehearse_nomad::client::{ApiError, Query};
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
@@ -10,7 +11,6 @@ use super::census::live_allocations;
 use super::server::SealedServer;
 use super::stored::{ListedAllocation, ListedJob};
 use super::{INSTANCES_MAX, NODES_MAX, some_of};
-use crate::job::JobName;
 use crate::step::StepError;
 
 /// Returns the IDs of the allocations that the real cluster had told to stop.

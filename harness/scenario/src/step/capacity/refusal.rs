@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_job::JobName;
 use rehearse_nomad::client::types::Evaluation;
 use rehearse_nomad::client::{ApiError, Query, cause};
 use serde_json::{Value, json};
 
 use super::server::SealedServer;
-use crate::job::JobName;
 
 /// A node with a CSI plugin that is missing, for example, has a message of its own.
 const CONSTRAINTS_MAX: usize = 4;

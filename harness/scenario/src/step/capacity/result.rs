@@ -3,10 +3,9 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use rehearse_nomad::accept::{Acceptance, ConcernKind};
+use rehearse_nomad::lists::quoted;
 use serde::{Deserialize, Serialize};
-
-use crate::accept::{Acceptance, ConcernKind};
-use crate::lists::quoted;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct CapacityResult {

@@ -6,13 +6,13 @@
 use std::time::Duration;
 
 use futures::{StreamExt as _, TryStreamExt as _, stream};
+use rehearse_job::JobName;
 use rehearse_nomad::client::types::Evaluation;
 use rehearse_nomad::client::{Api, ApiError, Query};
 use rehearse_nomad::poll::{PollOutcome, eventually};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
-use crate::job::JobName;
 use crate::step::StepError;
 
 /// For the lists and snapshots of the largest cluster, on a busy machine.

@@ -3,10 +3,9 @@
 use std::collections::BTreeMap;
 use std::ops::Add;
 
+use rehearse_job::JobName;
 use rehearse_nomad::client::types::{AllocDeploymentStatus, DesiredStatus};
 use serde::Deserialize;
-
-use crate::job::JobName;
 
 /// MHz and MiB.
 #[derive(Clone, Copy, Debug, Default, Deserialize)]

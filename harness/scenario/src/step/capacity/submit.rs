@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_job::JobName;
+use rehearse_job::json::{list_mut, text};
 use rehearse_nomad::client::ApiError;
 use rehearse_nomad::client::types::JobPlan;
 use serde_json::{Value, json};
@@ -12,8 +14,6 @@ use super::effects::Effects;
 use super::refusal::Refusal;
 use super::result::{CapacityCase, CapacityEvent, EffectKind, GroupName};
 use super::server::SealedServer;
-use crate::job::JobName;
-use crate::job::adapt::json::{list_mut, text};
 use crate::step::StepError;
 
 /// Returns what the jobs have done to the cluster, and the census with them.

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rehearse_nomad::lists::quoted;
 use rehearse_nomad::spec::ZONE_ATTRIBUTE;
 use rehearse_nomad::spelling::suggest;
 use rehearse_nomad::twin::ServerPlace;
@@ -9,7 +10,6 @@ use rehearse_nomad::twin::ServerPlace;
 use super::census::Node;
 use super::result::LostServers;
 use super::stored::StoredNode;
-use crate::lists::quoted;
 use crate::scenario::keeps_majority;
 
 /// The attributes in which Nomad's fingerprints name the availability zone.

@@ -5,6 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
 use regex::Regex;
+use rehearse_job::adapt::has_word;
+use rehearse_job::json::{list, text, texts};
 use rehearse_jobspec::constraint::meets_constraint;
 use rehearse_jobspec::types::{Constraint, Node};
 use rehearse_nomad::finding::RunFindingKind;
@@ -12,8 +14,6 @@ use serde_json::{Value, json};
 
 use super::jobs::StoredJob;
 use super::{Forecast, Upgrade, one_line, some_of};
-use crate::job::adapt::has_word;
-use crate::job::adapt::json::{list, text, texts};
 use crate::step::StepContext;
 
 /// The drivers that work without root.

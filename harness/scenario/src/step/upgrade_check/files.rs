@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use rehearse_jobspec::config::hcl::{self, Block, Value};
 use rehearse_jobspec::config::values::settings_of;
 use rehearse_nomad::finding::RunFindingKind;
+use rehearse_nomad::lists::joined;
 use rehearse_nomad::spec::Role;
 use semver::Version;
 
 use super::{Forecast, one_line};
-use crate::lists::joined;
 use crate::step::inputs::{StepInputs, UserAgentConfig};
 use crate::step::{StepContext, StepError};
 

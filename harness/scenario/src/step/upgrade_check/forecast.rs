@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject};
+use rehearse_nomad::lists::quoted;
 
 use super::jobs::StoredJob;
 use super::some_of;
 use crate::failure_kind::StepFailureKind;
-use crate::lists::quoted;
 use crate::step::StepError;
 
 #[derive(Default)]
@@ -105,7 +105,7 @@ impl Forecast {
                 RunFindingKind::Note,
                 match warned {
 0 => format!("no problem was found in {fine} of {jobs} jobs"),
-_ => format!("apart from the warnings about {}, no problem was found in {fine} of {jobs} jobs", crate::plural::counted(warned, "job")),
+_ => format!("apart from the warnings about {}, no problem was found in {fine} of {jobs} jobs", rehearse_nomad::lists::counted(warned, "job")),
 },
             );
         }

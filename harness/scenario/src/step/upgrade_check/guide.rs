@@ -3,6 +3,8 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_job::adapt::queries;
+use rehearse_job::json::{list, services, text, texts};
 use rehearse_jobspec::config::hcl::{self, Block};
 use rehearse_nomad::advisories::BATCH_JOB_RUNS_AGAIN;
 use rehearse_nomad::agent_config::{CLIENT_CONSUL_TOKEN, DOCKER_MODES, TEMPLATES_RESTRICTED};
@@ -13,8 +15,6 @@ use serde_json::Value;
 use super::clients::functions;
 use super::jobs::StoredJob;
 use super::{Forecast, Upgrade, some_of};
-use crate::job::adapt::json::{list, services, text, texts};
-use crate::job::adapt::queries;
 
 const BUILT_IN: [&str; 5] = ["docker", "exec", "java", "qemu", "raw_exec"];
 const NEWLY_DENIED: [&str; 7] = [

@@ -5,6 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use futures::{StreamExt as _, TryStreamExt as _, stream};
+use rehearse_job::JobName;
+use rehearse_job::json::{list, list_mut, text};
 use rehearse_jobspec::drop_nulls;
 use rehearse_nomad::client::{Api, ApiError, Exchange, cause, segment};
 use rehearse_nomad::finding::RunFindingKind;
@@ -13,8 +15,6 @@ use serde_json::{Value, json};
 
 use super::refusal::{ask, without_values};
 use super::{AT_ONCE, Forecast, Upgrade, one_line, some_of};
-use crate::job::JobName;
-use crate::job::adapt::json::{list, list_mut, text};
 
 const PROGRESS_EVERY: Duration = Duration::from_secs(5);
 /// Some versions add an empty `consul` block to every group.

@@ -17,6 +17,7 @@ use rehearse_jobspec::config::hcl::Block;
 use rehearse_nomad::advisories;
 use rehearse_nomad::client::{Api, ApiError};
 use rehearse_nomad::finding::RunFindingKind;
+use rehearse_nomad::lists::first_few;
 use rehearse_nomad::target::Capability;
 use semver::Version;
 use serde::Serialize;
@@ -26,7 +27,6 @@ use self::forecast::Forecast;
 use super::{Action, Step, StepContext, StepError, StepSyntax};
 use crate::failure_kind::StepFailureKind;
 use crate::grammar::Topic;
-use crate::lists::first_few;
 
 /// For lists and snapshots of large clusters.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(120);

@@ -1,12 +1,12 @@
 //! Writes the other stored objects again, as the next `terraform apply` would.
 
+use rehearse_job::json::text;
 use rehearse_nomad::client::{Api, ApiError, Exchange, segment};
 use rehearse_nomad::finding::RunFindingKind;
 use serde_json::Value;
 
 use super::refusal::{ask, without_values};
 use super::{Forecast, Upgrade};
-use crate::job::adapt::json::text;
 
 /// Each kind with the path of its list, that of one object, and the field that ends this path.
 const KINDS: [[&str; 4]; 6] = [

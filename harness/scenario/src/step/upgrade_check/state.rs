@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use futures::{StreamExt as _, TryStreamExt as _, stream};
+use rehearse_job::JobName;
+use rehearse_job::json::text;
 use rehearse_nomad::client::{Api, ApiError, Query};
 use rehearse_nomad::finding::RunFindingKind;
+use rehearse_nomad::lists::joined;
 use serde_json::Value;
 
 use super::{AT_ONCE, Forecast, some_of};
-use crate::job::JobName;
-use crate::job::adapt::json::text;
-use crate::lists::joined;
 
 /// Each kind with its path in the API, and the field that names one of them.
 const KINDS: [(&str, &str, &str); 8] = [

@@ -11,7 +11,7 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use nomad_harness::failure::Failure;
-use rehearse_scenario::mutex::lock;
+use rehearse_nomad::mutex::lock;
 
 const LIFETIME: Duration = Duration::from_hours(24);
 

@@ -4,10 +4,10 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use nomad_harness::failure::Failure;
+use rehearse_compare::{Comparison, ComparisonSide, Gate, SideError, Tolerances};
 use rehearse_hcl::duration;
 use rehearse_nomad::causes::with_causes;
-use rehearse_scenario::compare::{Comparison, ComparisonSide, Gate, SideError, Tolerances};
-use rehearse_scenario::runner;
+use rehearse_scenario::files;
 
 use crate::context::Context;
 use crate::print::output::{self, OutputFormat};
@@ -89,7 +89,7 @@ pub fn run(args: &CompareArgs, context: &Context) -> Result<ExitCode, Failure> {
         OutputFormat::Text => output::text(&outcome.to_text()),
     }
     if let Some(path) = &args.html {
-        runner::write_whole(path, &outcome.to_html()).map_err(Failure::environment)?;
+        files::write_whole(path, &outcome.to_html()).map_err(Failure::environment)?;
     }
     output::add_to_build_summary(&outcome.to_markdown());
     Ok(outcome.exit().into())

@@ -6,13 +6,13 @@ use std::process::ExitCode;
 use futures::future::join_all;
 use nomad_harness::failure::Failure;
 use nomad_harness::runs::ReportLock;
+use rehearse_compare::LastResults;
 use rehearse_live::attach::ReadableCluster;
 use rehearse_nomad::directory::{AgentDirectory, MaybeStale};
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::inventory::Inventory;
 use rehearse_nomad::setting::ValueStorage;
-use rehearse_scenario::compare::LastResults;
-use rehearse_scenario::{inventory, runner};
+use rehearse_scenario::inventory;
 
 use crate::context::{Context, variable};
 use crate::live::{MachineArgs, Where};
@@ -70,7 +70,7 @@ pub async fn run(args: InventoryArgs, context: &Context) -> Result<ExitCode, Fai
         }
         Where::Docker | Where::Process => read_local(&args, context).await?,
     };
-    let summary = runner::store_inventory(inventory, &args.report, context.secrets())
+    let summary = rehearse_compare::store_inventory(inventory, &args.report, context.secrets())
         .map_err(Failure::environment)?;
     match context.format {
         OutputFormat::Json => output::json(&summary),

@@ -14,11 +14,11 @@ use nomad_harness::runs::{differences, lasting_agent, nomad_variables};
 use nomad_harness::up;
 use rehearse_cluster::local::{ClusterRequest, JobNetwork, LocalCluster};
 use rehearse_first_boot::from_terraform::ConfigurationCoverage;
+use rehearse_nomad::accept::withholds_pass;
 use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::spec::{Adoption, Role};
 use rehearse_nomad::target::{AgentInfo, EngineInfo, Target as _};
-use rehearse_scenario::accept::withholds_pass;
 use rehearse_scenario::report::Verdict;
 use serde::Serialize;
 

@@ -7,9 +7,9 @@ use nomad_harness::deploy::read_values;
 use nomad_harness::failure::Failure;
 use nomad_harness::host::terraform_environment;
 use rehearse_cluster::local::ClientData;
+use rehearse_job::adapt::NomadVariables;
 use rehearse_jobspec::jobspec::Values;
-use rehearse_scenario::accept::Acceptance;
-use rehearse_scenario::job::adapt::NomadVariables;
+use rehearse_nomad::accept::Acceptance;
 
 use crate::options::values::{NOT_A_PAIR, pairs};
 

@@ -13,7 +13,7 @@ use nomad_harness::runs::ScenarioSelection;
 use rehearse_cluster::local::ClusterRequest;
 use rehearse_hcl::duration;
 use rehearse_jobspec::jobspec::Values;
-use rehearse_scenario::job::{JobTestMode, ScenarioJobs, UserRequest};
+use rehearse_scenario::job_test::{JobTestMode, ScenarioJobs, UserRequest};
 
 use crate::command_line::effect::CommandInvocation;
 use crate::context::Context;

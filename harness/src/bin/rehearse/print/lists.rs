@@ -1,7 +1,7 @@
 //! Lists that several commands show.
 
+use rehearse_job::JobName;
 use rehearse_nomad::target::AgentState;
-use rehearse_scenario::job::JobName;
 use rehearse_scenario::scenario::{APP, APP_SCENARIOS, Scenario};
 use serde::Serialize;
 

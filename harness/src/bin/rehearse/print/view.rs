@@ -6,7 +6,7 @@ use std::sync::Mutex;
 use indicatif::{HumanBytes, ProgressBar};
 use rehearse_cluster::progress::{ProgressEvent, ProgressReporter};
 use rehearse_nomad::escape;
-use rehearse_scenario::mutex::lock;
+use rehearse_nomad::mutex::lock;
 
 use crate::print::output;
 

@@ -7,11 +7,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom as _;
+use rehearse_nomad::lists::tally;
 
 use super::attempt::{Attempt, LoseNodes};
 use super::census::Census;
 use super::result::GroupName;
-use crate::lists::tally;
 use crate::step::StepError;
 
 const TRIES_MAX: usize = 10;

@@ -3,12 +3,12 @@
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use rand::{RngExt as _, SeedableRng as _};
+use rehearse_job::JobName;
 
 use super::super::attempt::Shortfall;
 use super::super::census::{Instance, Node};
 use super::super::refusal::Refusal;
 use super::*;
-use crate::job::JobName;
 
 /// Each instance takes one slot.
 #[derive(Default)]

@@ -10,6 +10,7 @@ use nomad_harness::failure::Failure;
 use nomad_harness::from::values::unreadable;
 use nomad_harness::host::terraform_environment;
 use rehearse_cluster::engine::{EngineRequest, NomadCommand, parse_binary};
+use rehearse_job::json;
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
@@ -19,7 +20,6 @@ use rehearse_plan::aws::{AwsCluster, not_downloaded};
 use rehearse_plan::job_check::{
     self, CheckOptions, CheckedJobFile, JobFindingSeverity, JobFindingSubject, JobSourceText,
 };
-use rehearse_scenario::job::adapt::json;
 use rehearse_terraform::VariableInputs;
 use semver::Version;
 

@@ -11,8 +11,8 @@ use rehearse_nomad::client::types::AllocStub;
 use rehearse_nomad::client::{Api, ApiError, Stream, cause};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::escape;
+use rehearse_nomad::mutex::lock;
 use rehearse_nomad::spec::AgentName;
-use rehearse_scenario::mutex::lock;
 
 use super::run::{locate, servers};
 use crate::context::Context;

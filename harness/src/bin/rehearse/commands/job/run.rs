@@ -12,10 +12,10 @@ use nomad_harness::deploy::{
 use nomad_harness::failure::Failure;
 use rehearse_cluster::engine::EngineRequest;
 use rehearse_hcl::duration;
+use rehearse_job::JobName;
 use rehearse_nomad::client::DEFAULT_NAMESPACE;
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::secrets::RunSecrets;
-use rehearse_scenario::job::JobName;
 use rehearse_scenario::report::Verdict;
 
 use crate::context::Context;

@@ -4,11 +4,11 @@ use std::process::ExitCode;
 
 use nomad_harness::deploy::PURGE_WITHIN;
 use nomad_harness::failure::Failure;
+use rehearse_job::JobName;
 use rehearse_nomad::client::types::{AllocStub, Deployment, Job};
 use rehearse_nomad::client::{Api, Query, cause};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::escape;
-use rehearse_scenario::job::JobName;
 use serde::Serialize;
 
 use super::run::{locate, servers};
@@ -97,7 +97,7 @@ pub async fn stop(args: JobStopArgs, context: &Context) -> Result<ExitCode, Fail
     let stop = |api: Api| async move {
         if args.purge {
             api.purge_job(id, PURGE_WITHIN).await?;
-            rehearse_scenario::job::adapt::remove_variables(&api, job).await
+            rehearse_job::adapt::remove_variables(&api, job).await
         } else {
             api.stop_job(id, false).await.map(drop)
         }

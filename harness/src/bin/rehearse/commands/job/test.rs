@@ -10,10 +10,10 @@ use nomad_harness::failure::Failure;
 use nomad_harness::job_test::JobsUnderTest;
 use nomad_harness::runs::{self, ClusterSource, NewClusters, Reporter, RunOptions, ScenarioRun};
 use rehearse_cluster::local::ClusterRequest;
+use rehearse_compare::LastResults;
 use rehearse_jobspec::jobspec::releases::NEWEST;
 use rehearse_nomad::escape;
 use rehearse_nomad::spec::Role;
-use rehearse_scenario::compare::LastResults;
 use rehearse_scenario::runner::RunRequest;
 use rehearse_scenario::scenario::JOB_START;
 

@@ -7,7 +7,7 @@ use std::process::ExitCode;
 
 use clap::Subcommand;
 use nomad_harness::failure::Failure;
-use rehearse_scenario::runner::PAGE;
+use rehearse_scenario::files::PAGE;
 
 use crate::print::{browser, output};
 

@@ -7,9 +7,9 @@ use nomad_harness::failure::Failure;
 use nomad_harness::job_test::{JobsUnderTest, add_job_secrets};
 use nomad_harness::live_runs::{LiveRunRequest, LiveSession};
 use nomad_harness::runs::{ReportLock, Reporter, ScenarioRun};
+use rehearse_compare::LastResults;
 use rehearse_live::attach::{DiscoveredCluster, OperatorAccess};
 use rehearse_nomad::target::Target as _;
-use rehearse_scenario::compare::LastResults;
 
 use super::RunArgs;
 use crate::cleanup;

@@ -15,7 +15,7 @@ use rehearse_cluster::engine::EngineKind;
 use rehearse_hcl::duration;
 use rehearse_nomad::escape;
 use rehearse_plan::lists::quoted;
-use rehearse_scenario::runner;
+use rehearse_scenario::files;
 use rehearse_scenario::runner::RunRequest;
 use rehearse_scenario::scenario::{ENDING, ScenarioSource};
 use rehearse_scenario::soak::{self, SoakPlan};
@@ -155,7 +155,7 @@ fn save_schedules(
     for (seed, script) in scripts {
         if runs.iter().any(|run| run.seed == *seed) {
             let file = reports.join(&script.file);
-            runner::write_whole(&file, &script.text).map_err(Failure::environment)?;
+            files::write_whole(&file, &script.text).map_err(Failure::environment)?;
         }
     }
     Ok(lock)

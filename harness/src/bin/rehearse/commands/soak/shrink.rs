@@ -15,8 +15,9 @@ use rehearse_nomad::exit::Exit;
 use rehearse_nomad::interrupt::Interrupt;
 use rehearse_nomad::target::{EngineInfo, Target};
 use rehearse_nomad::timeline::TimelineListener;
+use rehearse_scenario::files::write_whole;
 use rehearse_scenario::report::Report;
-use rehearse_scenario::runner::{RunRequest, write_whole};
+use rehearse_scenario::runner::RunRequest;
 use rehearse_scenario::scenario::{self, ENDING};
 use rehearse_scenario::shrink::{self, SettledFailure, ShrinkableScript};
 

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use rehearse_nomad::client::{Api, ApiError, Exchange};
 use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::mutex::lock;
 use rehearse_nomad::poll;
-use rehearse_scenario::mutex::lock;
 use serde_json::Value;
 
 /// Number of lines to keep: more than fit on a terminal.

@@ -10,9 +10,9 @@ use rehearse_nomad::client::types::{
 };
 use rehearse_nomad::client::{Api, ApiError, Query};
 use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::mutex::lock;
 use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::{AgentInfo, AgentState, Target as _};
-use rehearse_scenario::mutex::lock;
 use time::OffsetDateTime;
 
 use super::events::RecentEvents;
