@@ -10,7 +10,7 @@ tests_of_file() {
     harness/scenario/src/step/upgrade*) echo 'test(/^upgrades::/)' ;;&
     scenarios/*.scenario.hcl)
       part=$(basename "$1" .scenario.hcl)
-      echo "package(rehearse-scenario) or test(/^$part::|^companions::${part}_/)"
+      echo "package(rehearse-scenario) or package(rehearse-job-test) or test(/^$part::|^companions::${part}_/)"
       ;;
     jobs/*) echo 'binary(scenarios) or test(/^jobs::/)' ;;
     terraform/*) echo 'test(/terraform|^first_boot::/)' ;;
@@ -34,7 +34,10 @@ tests_of_file() {
     harness/first-boot/*) echo 'package(rehearse-first-boot) or test(/^(adopted|as_written|first_boot)::/)' ;;
     harness/live/*) echo 'package(rehearse-live) or binary(aws) or test(/^live::/)' ;;
     harness/nomad/*) echo 'package(rehearse-nomad) or test(/^library::/)' ;;
-    harness/scenario/*) echo 'package(rehearse-scenario) or test(/^(applications|checks)::/)' ;;
+    harness/compare/*) echo 'package(rehearse-compare) or test(/compar|^stored::/)' ;;
+    harness/diagnosis/* | harness/job/* | harness/job-test/* | harness/scenario/*)
+      echo "package(rehearse-$(cut -d/ -f2 <<<"$1")) or test(/^(applications|checks)::/)"
+      ;;
     harness/plan/* | harness/shell/* | harness/terraform/* | images/hcl/* | images/jobspec/*)
       echo "package(rehearse-$(cut -d/ -f2 <<<"$1")) or binary(files)"
       ;;
@@ -56,7 +59,7 @@ parts_of_file() {
     Cargo.toml | harness/*Cargo.toml | images/*/Cargo.toml | ci/checks/packages.sh) echo packages ;;&
     Cargo.lock | images/* | harness/cluster/src/emulation/* | ci/build-static.sh | ci/cross-image.sh | ci/qemu.sh) echo s390x ;;&
     images/agent/*) echo ignored-tests ;;
-    harness/scenario/src/job_test/* | harness/first-boot/src/* | harness/tests/recordings/*) echo recordings ;;&
+    harness/diagnosis/src/* | harness/job-test/src/* | harness/first-boot/src/* | harness/tests/recordings/*) echo recordings ;;&
     harness/first-boot/src/as_written/service/* | ci/checks/units.sh) echo units ;;
     harness/scenario/src/step/capacity/* | ci/bench-capacity.sh) echo capacity ;;
     harness/scenario/src/step/upgrade*) echo versions ;;

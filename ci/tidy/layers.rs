@@ -22,12 +22,11 @@ const LAYERS: [(&str, &[&str]); 4] = [
     (
         "rehearse_scenario",
         &[
-            "accept failure_kind files grammar lists mutex plural sentence",
-            "job",
+            "failure_kind files grammar",
             "fault guard pick probe scenario step workload",
             "report",
-            "inventory job_test",
-            "compare runner shrink soak",
+            "inventory",
+            "runner shrink soak",
         ],
     ),
     (
@@ -50,7 +49,7 @@ const LAYERS: [(&str, &[&str]); 4] = [
 /// A file of source code, without its tests and comments.
 struct SourceFile {
     path: String,
-    /// The crate and the modules, e.g. `rehearse_scenario`, `job`, `adapt`.
+    /// The crate and the modules, e.g. `rehearse_scenario`, `step`, `capacity`.
     module: Vec<String>,
     code: String,
 }

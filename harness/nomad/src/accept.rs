@@ -8,6 +8,10 @@ use crate::escape;
 use crate::finding::{RunFinding, RunFindingKind, RunFindingSubject};
 use crate::spelling::suggest;
 
+/// Why a run is inconclusive if an accepted failure of one job has ended it for all.
+pub const OTHERS_UNTESTED: &str =
+    "the run has ended at an accepted failure, so the other jobs were not tested";
+
 /// A kind of finding that the user can accept.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ConcernKind {
@@ -309,6 +313,18 @@ pub fn how_to_accept<'e>(entries: impl IntoIterator<Item = &'e Acceptance>) -> R
         .map(|entry| format!("`--accept {}`", escape::shell(&entry.to_string())));
     let options = Vec::from_iter(options).join(" and ");
     RunFindingKind::Advice.with(format!("if you can live with this, add {options}"))
+}
+
+/// Gives what is wrong with a job before it runs the entry that accepts it.
+pub fn attach_entry(mistake: &mut RunFinding) {
+    let kind = match mistake.kind {
+        RunFindingKind::Doubt => ConcernKind::NotStarted,
+        _ => ConcernKind::Invalid,
+    };
+    let entry = mistake.jobs().next().map(|job| kind.of(job));
+    if let Some(entry) = entry {
+        entry.attach_to(mistake);
+    }
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! The ways in which a run can fail, and which of them a busy machine can explain.
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum StepFailureKind {
+pub enum StepFailureKind {
     /// Something did not happen in time, or was not there yet.
     TooLate,
     /// An agent or a task did not answer.
@@ -26,7 +26,7 @@ pub(crate) enum StepFailureKind {
 
 impl StepFailureKind {
     /// Returns whether the same run could have passed on a calm machine.
-    pub(crate) fn load_can_explain(self) -> bool {
+    pub fn load_can_explain(self) -> bool {
         match self {
             Self::TooLate | Self::NoAnswer | Self::GivenUp => true,
             Self::WrongAnswer

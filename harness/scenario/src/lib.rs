@@ -1,16 +1,15 @@
 //! Internal to `nomad-harness`: any release may change this crate.
 //!
-//! Scenarios: their language, their runs on a cluster, the reports, and the comparison of runs.
+//! Scenarios: their language, their runs on a cluster, and the reports.
 //!
-//! Clusters are used through the trait [`target::Target`], so the same scenario runs on Docker and on AWS.
+//! Clusters are used through the trait `Target`, so the same scenario runs on Docker and on AWS.
 
-mod failure_kind;
+pub mod failure_kind;
 pub mod fault;
 pub mod files;
 pub mod grammar;
 pub mod guard;
 pub mod inventory;
-pub mod job_test;
 pub mod pick;
 pub mod probe;
 pub mod report;

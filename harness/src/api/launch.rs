@@ -127,8 +127,14 @@ async fn run(
 }
 
 /// `explained` has the cause and its details, if they are known.
-fn failure_text(id: &str, observed: String, explained: Option<(String, Vec<String>)>) -> String {
-    let (cause, details) = explained.unwrap_or((observed, Vec::new()));
+fn failure_text(
+    id: &str,
+    observed: String,
+    explained: Option<rehearse_diagnosis::Explanation>,
+) -> String {
+    let (cause, details) = explained
+        .map(|found| (found.cause, found.details))
+        .unwrap_or((observed, Vec::new()));
     format!("job `{id}`: failed: {cause}\n{}", details.join("\n"))
 }
 

@@ -5,9 +5,9 @@ use std::time::{Duration, Instant};
 
 use rehearse_cluster::cluster::{ClusterInternals as _, Listener};
 use rehearse_cluster::local::LocalCluster;
+use rehearse_diagnosis::{Explanation, JobsAtStart, JobsOutsideRun, WatchedJobs, WatchedTraffic};
 use rehearse_job::ScenarioJob;
-use rehearse_scenario::job_test::{JobsAtStart, ScenarioJobs};
-use rehearse_scenario::runner::{BusyWatch, RunRequest, WatchedTraffic};
+use rehearse_scenario::runner::BusyWatch;
 use rehearse_scenario::workload::load_balancer;
 use tokio::net::TcpListener;
 
@@ -50,12 +50,19 @@ impl Deployment {
     pub async fn traffic(&self, port: &str, path: &str) -> Result<Traffic, Failure> {
         let cluster = self.cluster()?.handle();
         let first = self.newest.borrow().clone();
-        let request = self.request_since(&first);
+        let watched = self.watched_since(&first);
+        let secrets = self.cluster.changes().secrets.clone();
         let (job, port, path) = (self.name.clone(), port.to_owned(), path.to_owned());
         let began = Instant::now();
         let (running, target) = in_background(Box::pin(async move {
             let target = reopen(&cluster).await?;
-            let started = WatchedTraffic::start(&target, &request, &job, &port, path).await;
+            let jobs = JobsOutsideRun {
+                target: &target,
+                namespace: &job.namespace,
+                watched,
+                secrets: &secrets,
+            };
+            let started = WatchedTraffic::start(&jobs, &job, &port, path).await;
             Ok((started.map_err(Failure::input)?, target))
         }))
         .await?;
@@ -93,19 +100,14 @@ impl Deployment {
     }
 
     /// Describes the job for a diagnosis: this version, and the newest one if that is another.
-    fn request_since(&self, first: &JobVersion) -> RunRequest {
+    fn watched_since(&self, first: &JobVersion) -> WatchedJobs {
         let newest = self.newest.borrow().clone();
         let next = (newest.job != first.job).then_some(newest.job);
         let clients = self.cluster.clients().count();
         let job = ScenarioJob::new(first.job.clone(), next, &[], clients);
-        RunRequest {
-            scenario_jobs: Some(ScenarioJobs {
-                jobs: vec![job.with_lines(first.lines.clone(), newest.lines)],
-                at_start: JobsAtStart::Running,
-                ..ScenarioJobs::default()
-            }),
-            secrets: self.cluster.changes().secrets.clone(),
-            ..RunRequest::default()
+        WatchedJobs {
+            at_start: JobsAtStart::Running,
+            ..WatchedJobs::one(job.with_lines(first.lines.clone(), newest.lines))
         }
     }
 }
@@ -123,10 +125,20 @@ impl Traffic {
                     .record_fault(fault.at, &fault.agent, fault.name);
             }
         }
-        let request = self.of.request_since(&self.first);
-        let stopping = async move { Ok(self.running.stop(&self.target, &request).await) };
+        let watched = self.of.watched_since(&self.first);
+        let secrets = self.of.cluster.changes().secrets.clone();
+        let namespace = self.of.namespace().to_owned();
+        let stopping = async move {
+            let jobs = JobsOutsideRun {
+                target: &self.target,
+                namespace: &namespace,
+                watched,
+                secrets: &secrets,
+            };
+            Ok(self.running.stop(&jobs).await)
+        };
         let (outcome, explained) = in_background(Box::pin(stopping)).await?;
-        let cause = explained.map(|(cause, details)| {
+        let cause = explained.map(|Explanation { cause, details }| {
             let lines = [vec![cause], details].concat();
             self.of.redacted(lines.join("\n"))
         });

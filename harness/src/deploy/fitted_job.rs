@@ -2,14 +2,13 @@
 
 use std::time::Duration;
 
+use rehearse_diagnosis::{Explanation, JobsOutsideRun, WatchedJobs};
 use rehearse_job::adapt::{self, Assumption, ChangeKind, ClusterFeatures, FittedJob, JobChange};
 use rehearse_job::{JobSettingLocations, ScenarioJob};
 use rehearse_nomad::companion::Product;
 use rehearse_nomad::escape;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::secrets::RunSecrets;
-use rehearse_scenario::job_test::ScenarioJobs;
-use rehearse_scenario::runner::{self, RunRequest};
 
 use super::UserJob;
 use super::launch::{JobCluster, JobInputs};
@@ -219,35 +218,26 @@ impl FittedUserJob {
         ))
     }
 
-    /// Returns why the job has failed, with the lines to print below that. It was registered `since` ago, unless it has
-    /// a mistake.
+    /// Returns why the job has failed. It was registered `since` ago, unless it has a mistake.
     pub async fn explain(
         &self,
         site: &JobCluster<'_>,
         secrets: &RunSecrets,
         since: Duration,
-    ) -> Option<(String, Vec<String>)> {
+    ) -> Option<Explanation> {
         let job = ScenarioJob::new(self.fitted.job.clone(), None, &[], 1)
             .with_lines(self.lines.clone(), JobSettingLocations::default());
-        let scenario_jobs = ScenarioJobs {
-            jobs: vec![job],
-            mistakes: self.mistakes(),
-            ..ScenarioJobs::default()
-        };
         let mut secrets = secrets.clone();
         crate::secrets::add_names(&mut secrets, &self.fitted.job);
-        let request = RunRequest {
-            scenario_jobs: Some(scenario_jobs),
-            secrets,
-            ..RunRequest::default()
+        let jobs = JobsOutsideRun {
+            target: site.target,
+            namespace: self.fitted.namespace(),
+            watched: WatchedJobs {
+                mistakes: self.mistakes(),
+                ..WatchedJobs::one(job)
+            },
+            secrets: &secrets,
         };
-        let namespace = self.fitted.namespace();
-        Box::pin(runner::explain_start(
-            site.target,
-            namespace,
-            request,
-            since,
-        ))
-        .await
+        Box::pin(jobs.explain_start(since)).await
     }
 }

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use rehearse_diagnosis::Explanation;
 use rehearse_job::JobName;
 use rehearse_job::adapt::JobDifference;
 use rehearse_nomad::accept::{ConcernKind, Criteria, withholds_pass};
@@ -72,8 +73,8 @@ impl Ending {
     }
 
     /// Makes a diagnosis the reason, if there is one.
-    pub(super) fn explained_by(self, diagnosis: Option<(String, Vec<String>)>) -> Self {
-        let Some((cause, mut details)) = diagnosis else {
+    pub(super) fn explained_by(self, diagnosis: Option<Explanation>) -> Self {
+        let Some(Explanation { cause, mut details }) = diagnosis else {
             return self;
         };
         if self.state == State::NotSettled {

@@ -7,6 +7,7 @@ use std::sync::Mutex;
 use rehearse_cluster::local::{ClusterRequest, LocalCluster};
 use rehearse_job::adapt::{FittedJob, JobProfile, Substitute, TemplateChange};
 use rehearse_job::{JobSettingLocations, ScenarioJob};
+use rehearse_job_test::{JobTestMode, ScenarioJobs};
 use rehearse_nomad::accept::Criteria;
 use rehearse_nomad::client::Api;
 use rehearse_nomad::exit::Exit;
@@ -16,9 +17,6 @@ use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::spec::{Pull, Role};
 use rehearse_nomad::spelling::suggest;
 use rehearse_nomad::target::Target;
-use rehearse_scenario::job_test::{JobTestMode, ScenarioJobs, takes_jobs};
-use rehearse_scenario::runner::RunRequest;
-use rehearse_scenario::scenario::{JOB_START, Scenario};
 use serde_json::{Value, json};
 
 use super::old_versions::OldVersions;
@@ -72,46 +70,6 @@ pub(crate) struct FittedJobs {
     pub(crate) findings: Vec<RunFinding>,
     /// The IDs of the jobs that the change of `--since` has made invalid.
     pub(crate) newly_invalid: Vec<String>,
-}
-
-/// A scenario with the user's jobs.
-pub struct PreparedRun {
-    pub scenario: Scenario,
-    pub request: RunRequest,
-}
-
-impl PreparedRun {
-    /// Puts the jobs into a scenario. `findings` are about them, and count only if the scenario runs them.
-    pub(crate) fn of(
-        scenario: &Scenario,
-        each_run: &RunRequest,
-        scenario_jobs: Option<ScenarioJobs>,
-        findings: Vec<RunFinding>,
-    ) -> Self {
-        let mut scenario = scenario.clone();
-        let mut request = RunRequest {
-            findings,
-            ..each_run.clone()
-        };
-        if let Some(mut scenario_jobs) = scenario_jobs {
-            scenario_jobs.only_starts = scenario.name == JOB_START;
-            match scenario_jobs.put_into(&scenario) {
-                Ok(changed) => (scenario, request.scenario_jobs) = (changed, Some(scenario_jobs)),
-                Err(why) => {
-                    request.ignores_jobs = true;
-                    // If it could run other jobs, or only a check prevents that, the user has chosen it for theirs.
-                    let kind =
-                        if takes_jobs(&scenario) || scenario_jobs.cannot_be_checked_by(&scenario) {
-                            RunFindingKind::Unproven
-                        } else {
-                            RunFindingKind::Note
-                        };
-                    request.findings = vec![kind.with(why)];
-                }
-            }
-        }
-        Self { scenario, request }
-    }
 }
 
 /// Jobs in the API's format, and the versions that replace some of them in a rollout.
@@ -168,6 +126,7 @@ impl Versions {
     ) -> Result<ScenarioJobs, Failure> {
         let clients = crate::deploy::nodes(target).len();
         let mut scenario_jobs = tests.clone();
+        scenario_jobs.is_live = target.is_live();
         for (job, lines) in self.first {
             let next = self.next.iter().find(|(next, _)| next["ID"] == job["ID"]);
             let (next, next_lines) = next.cloned().unzip();

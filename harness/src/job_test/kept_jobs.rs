@@ -3,19 +3,18 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use rehearse_diagnosis::JobsAtStart;
+use rehearse_job_test::{RunPurpose, ScenarioJobs};
 use rehearse_nomad::client::types::{AllocStub, ClientStatus};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::poll::{self, PollOutcome};
 use rehearse_nomad::target::Target;
-use rehearse_scenario::job_test::{JobsAtStart, ScenarioJobs};
 use rehearse_scenario::probe::own_services::require_open_ports;
 use rehearse_scenario::report::{Report, Verdict};
 use rehearse_scenario::scenario::Scenario;
 use rehearse_scenario::step::Step;
 use serde_json::json;
-
-use super::RunPurpose;
 
 const MOVES_WITHIN: Duration = Duration::from_secs(120);
 const INTERVAL: Duration = Duration::from_millis(200);

@@ -1,5 +1,5 @@
 //! `rehearse job test`, `run app` and `run --job`: chooses the jobs, and plans their runs.
-//! The module `job_test` of `rehearse_scenario` judges each run.
+//! `rehearse_job_test` makes the steps of each run, and the result of each job.
 //!
 //! - `render/` reads the jobs that `--render` makes of a copy of the files (`tree_copy.rs`).
 //! - `since.rs` selects the jobs that a change has touched, and `unfollowed.rs` sorts the other changed files, with
@@ -33,10 +33,10 @@ mod versions;
 #[cfg(feature = "live")]
 mod written;
 
-pub use self::jobs_under_test::{JobsUnderTest, PreparedRun, add_job_secrets};
+pub use self::jobs_under_test::{JobsUnderTest, add_job_secrets};
 pub use self::old_jobs::{ChangedOption, OptionsBeforeChange};
 pub use self::old_tree::OldTree;
-pub use self::plan::{RunPurpose, plan_app};
+pub use self::plan::plan_app;
 pub use self::render::RenderCommand;
 pub(crate) use self::run_queue::{RunQueue, Turn};
 pub use self::supporting_jobs::{SupportingJobBlock, SupportingJobs};

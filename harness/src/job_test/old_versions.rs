@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use rehearse_job::OldVersionUse;
 use rehearse_job::adapt::JobSettingPath;
 use rehearse_job::json::text_or;
+use rehearse_job_test::ScenarioJobs;
 use rehearse_nomad::accept::Criteria;
-use rehearse_scenario::job_test::ScenarioJobs;
 use serde_json::{Value, json};
 
 use super::since::Since;

@@ -1,12 +1,12 @@
 //! Creates the outcome of each job for `job test`, and decides those that need no run.
 
 use rehearse_job::adapt::JobProfile;
+use rehearse_job_test::JobTestMode;
+use rehearse_job_test::report::JobOutcomes;
 use rehearse_nomad::accept::Criteria;
 use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::mutex::lock;
 use rehearse_nomad::secrets::RunSecrets;
-use rehearse_scenario::job_test::JobTestMode;
-use rehearse_scenario::job_test::report::JobOutcomes;
 use semver::Version;
 
 use super::JobsUnderTest;

@@ -1,91 +1,14 @@
 //! Plans the runs of `rehearse run app`: each job gets those that test what its file promises.
 
-use std::collections::BTreeSet;
-
 use rehearse_job::StoppedGroups;
 use rehearse_job::adapt::JobProfile;
-use rehearse_nomad::target::Target;
-use rehearse_scenario::job_test::{JobTestMode, ScenarioJobs};
+use rehearse_job_test::{JobTestMode, RunPurpose};
 use rehearse_scenario::scenario::{
     APP_SCENARIOS, JOB_RESTART, JOB_ROLLOUT, JOB_START, JOB_STOP, JOB_TEMPLATE, LEADER_FAILOVER,
 };
 
 use super::JobsUnderTest;
 use crate::runs::ScenarioRun;
-
-/// What a run is for, and the jobs that it disturbs.
-#[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize)]
-pub enum RunPurpose {
-    /// It is not one of `app`.
-    #[default]
-    Alone,
-    Start,
-    Rollout(Vec<String>),
-    /// The stop of one allocation of the new version.
-    Stop(StoppedGroups, Vec<String>),
-    Restart(Vec<String>),
-    Templates(Vec<String>),
-    /// A fault on a node of these jobs.
-    NodeFault(Vec<String>),
-    Failover,
-}
-
-impl RunPurpose {
-    pub(crate) fn aims(&self) -> &[String] {
-        match self {
-            Self::Rollout(jobs)
-            | Self::Stop(_, jobs)
-            | Self::Restart(jobs)
-            | Self::Templates(jobs)
-            | Self::NodeFault(jobs) => jobs,
-            Self::Alone | Self::Start | Self::Failover => &[],
-        }
-    }
-
-    /// Keeps some of its jobs. Returns whether the run is still needed.
-    pub(crate) fn retain(&mut self, keep: impl Fn(&String) -> bool) -> bool {
-        match self {
-            Self::Rollout(jobs)
-            | Self::Stop(_, jobs)
-            | Self::Restart(jobs)
-            | Self::Templates(jobs)
-            | Self::NodeFault(jobs) => {
-                jobs.retain(keep);
-                !jobs.is_empty()
-            }
-            Self::Alone | Self::Start | Self::Failover => true,
-        }
-    }
-
-    /// Aims the run at its jobs. Those in `rolled_out` have their next version already.
-    pub(crate) fn apply(
-        &self,
-        scenario_jobs: &mut ScenarioJobs,
-        rolled_out: &BTreeSet<String>,
-        target: &dyn Target,
-    ) {
-        if *self == Self::Alone {
-            return;
-        }
-        let clients = crate::deploy::nodes(target).len();
-        (scenario_jobs.aim, scenario_jobs.aims) = (None, self.aims().to_vec());
-        if let Self::Stop(groups, _) = self {
-            scenario_jobs.stopped_groups = *groups;
-        }
-        scenario_jobs.mode = if target.is_live() {
-            JobTestMode::LiveApp
-        } else {
-            JobTestMode::App
-        };
-        for job in &mut scenario_jobs.jobs {
-            let keeps_next = *self == Self::Start
-                || matches!(self, Self::Rollout(jobs) if jobs.contains(&job.id));
-            if !keeps_next || rolled_out.contains(&job.id) {
-                job.end_rollout(rolled_out.contains(&job.id), clients);
-            }
-        }
-    }
-}
 
 /// Repeats or leaves out the scenarios of `app`. Other scenarios follow.
 pub fn plan_app(

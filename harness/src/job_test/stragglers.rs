@@ -6,13 +6,13 @@ use std::sync::Mutex;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use rehearse_cluster::local::LocalCluster;
+use rehearse_diagnosis::{JobsOfRun, PreparedRun};
+use rehearse_job_test::RunPurpose;
 use rehearse_nomad::mutex::lock;
 use rehearse_scenario::report::Report;
-use rehearse_scenario::runner::{self, RunRequest};
-use rehearse_scenario::scenario::Scenario;
 use tokio::sync::{mpsc, oneshot};
 
-use super::{RunPurpose, RunQueue};
+use super::RunQueue;
 use crate::failure::Failure;
 use crate::runs::workers::{SharedRunQueue, work};
 use crate::runs::{RunOptions, ScenarioRun};
@@ -22,19 +22,19 @@ pub(crate) async fn run(
     options: &RunOptions<'_>,
     queue: &SharedRunQueue,
     run: &ScenarioRun,
-    scenario: &Scenario,
     cluster: &LocalCluster,
-    mut request: RunRequest,
+    mut prepared: PreparedRun,
 ) -> Result<Report, Failure> {
     let (sender, mut stragglers) = mpsc::channel(1);
-    if let Some(scenario_jobs) = &mut request.scenario_jobs
-        && !scenario_jobs.has_tests()
+    if let JobsOfRun::Watched(jobs) = &mut prepared.jobs
+        && jobs.requests.is_empty()
+        && !jobs.has_check
         && holds_up_others(&lock(queue), run)
     {
-        scenario_jobs.stragglers = Some(sender);
+        jobs.stragglers = Some(sender);
     }
     let (is_running, ended) = oneshot::channel::<()>();
-    let own = runner::run(scenario, cluster, request).inspect(|_| drop(is_running));
+    let own = prepared.run(cluster).inspect(|_| drop(is_running));
     let others = async {
         tokio::select! {
             biased;

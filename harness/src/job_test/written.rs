@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use rehearse_cluster::engine::{EngineRequest, NomadCommand};
 use rehearse_job::adapt;
+use rehearse_job_test::ScenarioJobs;
 use rehearse_jobspec::jobspec;
 use rehearse_live::attach::AttachError;
 use rehearse_nomad::client::{Api, ApiError};
@@ -11,7 +12,6 @@ use rehearse_nomad::environment::Environment;
 use rehearse_nomad::escape;
 use rehearse_nomad::target::Target;
 use rehearse_plan::job_check::JobSourceText;
-use rehearse_scenario::job_test::ScenarioJobs;
 use serde_json::{Value, json};
 
 use super::jobs_under_test::{JobsUnderTest, Versions};

@@ -46,7 +46,7 @@ impl From<ApiError> for Stop {
 impl LiveSession<'_> {
     /// Fails if the scenario's jobs cannot run here, and adds notes. The jobs that it replaces leave `others`.
     pub(super) async fn check_jobs(&mut self, plan: &mut PlannedRun) -> Result<(), Stop> {
-        let (scenario, notes) = (&mut plan.scenario, &mut plan.notes);
+        let (scenario, notes) = (&mut plan.run.scenario, &mut plan.notes);
         for submitted in self.try_jobs(&scenario.all_steps(), notes).await? {
             let (id, namespace) = (&submitted.id, self.cluster.nomad().namespace());
             plan.others

@@ -5,6 +5,7 @@ use std::io::ErrorKind;
 use std::path::Path;
 use std::time::{Duration, SystemTime};
 
+use rehearse_job_test::RunPurpose;
 use rehearse_scenario::guard::DryRunPlan;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -12,7 +13,7 @@ use sha2::{Digest as _, Sha256};
 
 use super::{LiveSession, PlannedRun};
 use crate::failure::Failure;
-use crate::job_test::{JobsUnderTest, RunPurpose};
+use crate::job_test::JobsUnderTest;
 use crate::runs::ScenarioRun;
 
 /// After this time, `--yes` needs a new dry run.
@@ -158,7 +159,7 @@ impl LiveSession<'_> {
             let name = run.scenario.name.as_str();
             let earlier = plans
                 .iter()
-                .filter(|plan| plan.scenario.name == name)
+                .filter(|plan| plan.run.scenario.name == name)
                 .count();
             let shown = binding
                 .get(name)

@@ -21,7 +21,9 @@ use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use rehearse_diagnosis::PreparedRun;
 use rehearse_job::JobName;
+use rehearse_job_test::ScenarioJobs;
 use rehearse_live::attach::{
     AttachError, AttachedCluster, AttachedMachines, DiscoveredCluster, LiveClusterFolder,
     ReadableCluster,
@@ -40,7 +42,6 @@ use rehearse_scenario::guard::{
     ChangesToUndo, ClusterHealth, ExistingJobs, LEASE, Lease, LeaseError, LeasePurpose,
     LiveRunGuard,
 };
-use rehearse_scenario::job_test::ScenarioJobs;
 use rehearse_scenario::{inventory, runner};
 
 pub use self::heal::{
@@ -393,7 +394,7 @@ impl<'a> LiveSession<'a> {
     ) -> Result<bool, Failure> {
         self.take_census().await?;
         let mut plan = self.plan_again(&run, shown).await?;
-        plan.request.secrets.add_all(reporter.secrets());
+        plan.run.request.secrets.add_all(reporter.secrets());
         let target = self.target();
         let repeat_options = (self.request.repeat_options)(&[&run.scenario]);
         let request = runner::RunRequest {
@@ -404,7 +405,7 @@ impl<'a> LiveSession<'a> {
             listener: reporter.printer().listener(&run.scenario.name, target),
             guard: Some(LiveRunGuard::new(lease.clone(), plan.others, plan.limits)),
             inventory: Some(self.inventory.clone()),
-            ..plan.request
+            ..plan.run.request
         };
         let report = match plan.skipped {
             Some(why) => {
@@ -417,7 +418,12 @@ impl<'a> LiveSession<'a> {
                 .await
             }
             None => {
-                let report = runner::run(&plan.scenario, target, request).await;
+                let report = PreparedRun {
+                    request,
+                    ..plan.run
+                }
+                .run(target)
+                .await;
                 let cancelled = schedule.add_result(&run, &report);
                 reporter.cancelled().extend(cancelled);
                 report

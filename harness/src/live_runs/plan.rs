@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_diagnosis::PreparedRun;
 use rehearse_live::attach::MachineCapabilities;
 use rehearse_nomad::client::segment;
 use rehearse_nomad::directory::AgentDirectory;
@@ -12,7 +13,6 @@ use rehearse_nomad::target::{AgentInfo, Capability};
 use rehearse_scenario::fault::Fault;
 use rehearse_scenario::guard::{DryRunLimits, DryRunPlan, ExistingJobs, listed};
 use rehearse_scenario::pick::{AgentSelector, ClusterLocations, PickError};
-use rehearse_scenario::runner::RunRequest;
 use rehearse_scenario::scenario::Scenario;
 use rehearse_scenario::step::{ForEach, Parallel, Step};
 
@@ -22,15 +22,15 @@ use super::reach::{Agents, Reach};
 use super::risk::{OnStop, ScenarioRisk};
 use super::skip::SkipReason;
 use super::{LeverFault, LiveSession, own_names, protected};
+use crate::deploy::nodes;
 use crate::failure::Failure;
-use crate::job_test::{JobsUnderTest, PreparedRun};
+use crate::job_test::JobsUnderTest;
 use crate::runs::ScenarioRun;
 
 /// What a run would do.
 pub struct PlannedRun {
     /// With the user's jobs, if there are any.
-    pub scenario: Scenario,
-    pub(super) request: RunRequest,
+    pub run: PreparedRun,
     /// The jobs that were on the cluster before this run.
     pub(super) others: ExistingJobs,
     pub(super) limits: DryRunLimits,
@@ -44,12 +44,12 @@ pub struct PlannedRun {
 
 impl PlannedRun {
     pub fn why_skipped(&self) -> Option<String> {
-        Some(self.skipped.as_ref()?.text(&self.scenario))
+        Some(self.skipped.as_ref()?.text(&self.run.scenario))
     }
 
     /// Returns what it assumes, and how it differs from a local run.
     pub fn notes(&self) -> Vec<String> {
-        rehearse_nomad::finding::to_notes(&self.request.findings)
+        rehearse_nomad::finding::to_notes(&self.run.request.findings)
     }
 }
 
@@ -75,7 +75,7 @@ impl LiveSession<'_> {
             plan.skipped = Some(SkipReason::Obstacle(why));
             plan.limits.announced.clear();
             plan.effects.clear();
-            plan.request.findings.clear();
+            plan.run.request.findings.clear();
         }
         Ok(plan)
     }
@@ -93,7 +93,8 @@ impl LiveSession<'_> {
         plan.limits.announced = shown.limits.announced;
         if plan.skipped.is_none() {
             let announced = format!("announced: {}", shown.effects.join(" "));
-            plan.request
+            plan.run
+                .request
                 .findings
                 .push(RunFindingKind::Note.with(announced));
         }
@@ -108,20 +109,21 @@ impl LiveSession<'_> {
         let is_built_in = run.is_built_in();
         let mut plan = self.prepare(run, is_built_in);
         plan.limits = limits;
-        if let Some(why) = plan.scenario.certain_failure(self.target()).await {
+        if let Some(why) = plan.run.scenario.certain_failure(self.target()).await {
             plan.effects = vec![format!("It injects nothing, and fails: {why}.")];
-            plan.request.fail_at_once(why);
+            plan.run.fail_at_once(why);
             return Ok(plan);
         }
 
         // A user's scenario may name its jobs anywhere, also in a command.
         let mut suffix = String::new();
-        if is_built_in && plan.request.scenario_jobs.is_none() {
+        if is_built_in && plan.run.jobs.watched().is_none() {
             suffix = format!("-{}", self.run_word);
-            own_names::add_suffix(&mut plan.scenario.steps, &suffix);
+            own_names::add_suffix(&mut plan.run.scenario.steps, &suffix);
         }
         let mut spared = BTreeSet::new();
         if plan
+            .run
             .scenario
             .all_steps()
             .into_iter()
@@ -134,12 +136,13 @@ impl LiveSession<'_> {
         samples.suffix = suffix;
         samples.spared = spared;
 
-        plan.skipped = (self.missing_here(&plan.scenario).await).or_else(|| {
-            needs::obstacle(&plan.scenario, is_built_in, &self.facts()).map(SkipReason::Obstacle)
+        plan.skipped = (self.missing_here(&plan.run.scenario).await).or_else(|| {
+            needs::obstacle(&plan.run.scenario, is_built_in, &self.facts())
+                .map(SkipReason::Obstacle)
         });
         if plan.skipped.is_none() {
             plan.skipped = match self.check_jobs(&mut plan).await {
-                Ok(()) => match self.locations_for(&plan.scenario).await {
+                Ok(()) => match self.locations_for(&plan.run.scenario).await {
                     Ok(locations) => self.assess_risk(&mut plan, run, locations).err(),
                     Err(why) => Some(why),
                 },
@@ -148,15 +151,18 @@ impl LiveSession<'_> {
             };
         }
         if plan.skipped.is_some() {
-            plan.request.findings.clear();
+            plan.run.request.findings.clear();
             return Ok(plan);
         }
-        for step in plan.scenario.all_steps() {
+        for step in plan.run.scenario.all_steps() {
             plan.notes.extend(self.note_on(step));
         }
         let mut seen = BTreeSet::new();
         for note in plan.notes.iter().filter(|note| seen.insert(*note)) {
-            plan.request.findings.push(RunFindingKind::Note.with(note));
+            plan.run
+                .request
+                .findings
+                .push(RunFindingKind::Note.with(note));
         }
         Ok(plan)
     }
@@ -184,8 +190,11 @@ impl LiveSession<'_> {
         run: &ScenarioRun,
         locations: ClusterLocations,
     ) -> Result<(), SkipReason> {
-        let (steps, no_machines) = (plan.scenario.all_steps(), MachineCapabilities::default());
-        let has_only_samples = run.is_built_in() && plan.request.scenario_jobs.is_none();
+        let (steps, no_machines) = (
+            plan.run.scenario.all_steps(),
+            MachineCapabilities::default(),
+        );
+        let has_only_samples = run.is_built_in() && plan.run.jobs.watched().is_none();
         let mut agents = self.agents(has_only_samples);
         agents.locations = locations;
         plan.limits.spared = self.spared(plan);
@@ -194,7 +203,7 @@ impl LiveSession<'_> {
             agents.avoided.clone_from(&plan.limits.spared);
         }
         let risk = ScenarioRisk {
-            reach: Reach::of(&plan.scenario.steps, agents),
+            reach: Reach::of(&plan.run.scenario.steps, agents),
             abilities: self.cluster.abilities().unwrap_or(&no_machines),
             settings: &self.settings,
             others: &plan.others,
@@ -274,21 +283,19 @@ impl LiveSession<'_> {
     }
 
     fn prepare(&self, run: &ScenarioRun, is_built_in: bool) -> PlannedRun {
-        let mut scenario_jobs = self.scenario_jobs.clone();
-        if let Some(scenario_jobs) = &mut scenario_jobs {
-            // Each run removes its jobs, so none is rolled out when the next one begins.
-            run.part
-                .apply(scenario_jobs, &BTreeSet::new(), self.target());
-        }
+        let each_run = self.request.each_run.clone();
         let PreparedRun {
             mut scenario,
             mut request,
-        } = PreparedRun::of(
-            &run.scenario,
-            &self.request.each_run,
-            scenario_jobs,
-            Vec::new(),
-        );
+            jobs,
+        } = match self.scenario_jobs.clone() {
+            Some(mut scenario_jobs) => {
+                // Each run removes its jobs, so none is rolled out when the next one begins.
+                scenario_jobs.aim_at(&run.part, &BTreeSet::new(), nodes(self.target()).len());
+                scenario_jobs.prepare(&run.scenario, each_run, Vec::new())
+            }
+            None => PreparedRun::without_jobs(run.scenario.clone(), each_run),
+        };
         let mut notes = Vec::new();
         request.replaceable_jobs = Some(self.request.replaceable.to_vec());
         let nomad = self.cluster.nomad();
@@ -314,8 +321,11 @@ impl LiveSession<'_> {
             notes.push("the chosen server cannot be asked whether it leads, so only the change of the leader is checked".to_owned());
         }
         PlannedRun {
-            scenario,
-            request,
+            run: PreparedRun {
+                scenario,
+                request,
+                jobs,
+            },
             others: self.existing_jobs.clone(),
             limits: DryRunLimits::default(),
             effects: Vec::new(),

@@ -78,8 +78,9 @@ fn repetitions(runs: &[(&str, u64)], names: &[&str]) -> Option<usize> {
 
 #[cfg(test)]
 mod tests {
+    use rehearse_job_test::RunPurpose;
+
     use super::*;
-    use crate::job_test::RunPurpose;
 
     fn run((name, seed): (&str, u64)) -> ScenarioRun {
         ScenarioRun::alone(Scenario::new(name, ""), name.to_owned(), seed)

@@ -22,6 +22,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use rehearse_cluster::local::LocalCluster;
+use rehearse_job_test::{JobTestMode, RunPurpose};
 use rehearse_nomad::companion::Product;
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::escape;
@@ -30,7 +31,6 @@ use rehearse_nomad::finding::FileLocation;
 use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_nomad::target::{AgentInfo, Target};
 use rehearse_scenario::fault::Fault;
-use rehearse_scenario::job_test::JobTestMode;
 use rehearse_scenario::report::{Report, Verdict};
 use rehearse_scenario::runner::ReportFolder;
 use rehearse_scenario::scenario::{self, Scenario, ScenarioSource};
@@ -45,7 +45,6 @@ pub use self::selection::{ScenarioSelection, SelectedScenarios};
 pub use self::workers::{ClusterSource, RepeatOptions, RunOptions, run_all};
 use crate::failure::Failure;
 use crate::host::program;
-use crate::job_test::RunPurpose;
 
 /// The folder of the user's own scenarios.
 pub const SCENARIO_FOLDER: &str = "scenarios";

@@ -2,18 +2,18 @@
 
 use rehearse_cluster::engine::EngineRequest;
 use rehearse_cluster::local::LocalCluster;
+use rehearse_job_test::{JobTestMode, RunPurpose};
 use rehearse_nomad::mutex::lock;
-use rehearse_scenario::job_test::JobTestMode;
 use rehearse_scenario::report::Report;
 use serde_json::Value;
 
 use super::workers::SharedRunQueue;
 use super::{Reporter, RunOptions, ScenarioRun};
-use crate::deploy::read_for_cluster;
+use crate::deploy::{nodes, read_for_cluster};
 use crate::failure::Failure;
+use crate::job_test::JobsUnderTest;
 use crate::job_test::batches::{Capacity, divide};
 use crate::job_test::kept_jobs::{self, RunningJobs};
-use crate::job_test::{JobsUnderTest, RunPurpose};
 
 /// Divides the jobs of `app`, unless the user's own tests may need any of them.
 pub(super) fn batches(
@@ -130,7 +130,7 @@ pub(super) async fn aim(
         }),
         _ => true,
     };
-    run.part.apply(scenario_jobs, &rolled_out, cluster);
+    scenario_jobs.aim_at(&run.part, &rolled_out, nodes(cluster).len());
     kept_jobs::note_lone_instances(scenario_jobs, cluster).await;
     is_needed
 }
@@ -143,7 +143,7 @@ pub(super) fn repeat_with_new_versions(
     run: &ScenarioRun,
     report: &Report,
 ) -> bool {
-    let jobs = report.old_versions_to_replace();
+    let jobs = rehearse_diagnosis::old_versions_to_replace(report);
     if jobs.is_empty() {
         return false;
     }

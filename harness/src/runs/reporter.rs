@@ -8,6 +8,8 @@ use std::time::{Duration, Instant};
 use std::{fs, io};
 
 use rehearse_compare::LastResults;
+use rehearse_job_test::report::{JobOutcomes, JobTestTable};
+use rehearse_job_test::{JobTestMode, RunPurpose};
 use rehearse_nomad::accept::Criteria;
 use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
@@ -17,15 +19,12 @@ use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::timeline::TimelineRecorder;
 use rehearse_plan::lists::{grouped, joined};
 use rehearse_scenario::files::{PAGE, ReportFolderError, write_whole};
-use rehearse_scenario::job_test::JobTestMode;
-use rehearse_scenario::job_test::report::{JobOutcomes, JobTestTable};
 use rehearse_scenario::report::{self, Report, Verdict};
 use rehearse_scenario::runner::CurrentRuns;
 
 use super::ScenarioRun;
 use crate::failure::Failure;
 use crate::host::Printer;
-use crate::job_test::RunPurpose;
 
 /// Returns the text of a file about all runs.
 type Text = fn(&Reporter, &Results<'_>) -> String;

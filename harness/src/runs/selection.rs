@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use rehearse_job_test::JobTestMode;
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::escape;
-use rehearse_scenario::job_test::JobTestMode;
 use rehearse_scenario::scenario::{self, ParsedScript, Scenario, ScenarioProblem, ScenarioSource};
 
 use super::SCENARIO_FOLDER;

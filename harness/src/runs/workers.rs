@@ -7,11 +7,12 @@ use futures::future::join_all;
 use rehearse_cluster::docker::AgentRuntime;
 use rehearse_cluster::local::{ClusterLock, LocalCluster};
 use rehearse_cluster::process;
+use rehearse_diagnosis::PreparedRun;
+use rehearse_job_test::{JobTestMode, RunPurpose};
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::finding::RunFindingKind;
 use rehearse_nomad::mutex::lock;
 use rehearse_nomad::target::{Capability, Target as _};
-use rehearse_scenario::job_test::JobTestMode;
 use rehearse_scenario::report::Report;
 use rehearse_scenario::runner::{self, ClusterFate, ReportFolder, RunRequest};
 use rehearse_scenario::scenario::Scenario;
@@ -25,9 +26,7 @@ use crate::failure::Failure;
 use crate::host::CallingProgram;
 use crate::job_test::batches::Capacity;
 use crate::job_test::kept_jobs::RunningJobs;
-use crate::job_test::{
-    JobsUnderTest, PreparedRun, RunPurpose, RunQueue, SupportingJobs, Turn, stragglers,
-};
+use crate::job_test::{JobsUnderTest, RunQueue, SupportingJobs, Turn, stragglers};
 
 /// Where the clusters for the runs come from.
 pub enum ClusterSource {
@@ -302,14 +301,14 @@ async fn run_one(
         }
         options.reporter.announce(number, &run);
     }
-    let mut with_jobs = Box::pin(with_jobs(options, &run.scenario, cluster, aimed)).await?;
-    with_jobs.request.keeps_jobs = shares_jobs;
-    let mut request = complete(with_jobs.request, options, cluster, history, &size, &run).await?;
-    request.cluster_fate = options.cluster_fate(&run, &lock(queue));
-    request.runs_beside = runs_beside;
-    prepare_cluster(options, cluster, &run, &request).await?;
-    let report =
-        stragglers::run(options, queue, &run, &with_jobs.scenario, cluster, request).await?;
+    let mut prepared = Box::pin(with_jobs(options, &run.scenario, cluster, aimed)).await?;
+    complete(&mut prepared, options, cluster, history, &size, &run).await?;
+    prepared.request.keeps_jobs = shares_jobs;
+    prepared.request.cluster_fate = options.cluster_fate(&run, &lock(queue));
+    prepared.request.runs_beside = runs_beside;
+    prepare_cluster(options, cluster, &run, &prepared.request).await?;
+    let scenario = prepared.scenario.clone();
+    let report = stragglers::run(options, queue, &run, cluster, prepared).await?;
     check_supporting_jobs(options, cluster, &report).await?;
     if own_jobs::repeat_with_new_versions(options.reporter, queue, number, &run, &report) {
         if !report.cluster_fit {
@@ -325,7 +324,7 @@ async fn run_one(
     options.reporter.cancelled().extend(cancelled);
     if let Some(jobs) = jobs.filter(|_| shares_jobs && !lock(queue).is_empty()) {
         slot.jobs = tokio::select! {
-            jobs = jobs.after(&run.part, &with_jobs.scenario, &report, cluster) => jobs,
+            jobs = jobs.after(&run.part, &scenario, &report, cluster) => jobs,
             () = options.each_run.interrupt.raised() => None,
         };
     }
@@ -402,13 +401,13 @@ async fn give_up_cluster(
 
 /// Adds to a request what the command and the cluster decide.
 async fn complete(
-    request: RunRequest,
+    prepared: &mut PreparedRun,
     options: &RunOptions<'_>,
     cluster: &LocalCluster,
     history: &History,
     size: &Size,
     run: &ScenarioRun,
-) -> Result<RunRequest, Failure> {
+) -> Result<(), Failure> {
     let printer = options.reporter.printer();
     let mut notes = ignored_settings::warnings(cluster).await;
     notes.extend(options.clusters.notes_on(size, run));
@@ -417,7 +416,7 @@ async fn complete(
         ClusterSource::Existing { .. } => None,
     };
     // With the user's jobs, a finding says for which of them it holds.
-    if let (Some(twin), None) = (twin, &request.scenario_jobs) {
+    if let (Some(twin), None) = (twin, prepared.jobs.watched()) {
         notes.extend(twin.note_on_room(&cluster.record().spec));
     }
     let mut findings = Vec::from_iter(notes.iter().map(|note| RunFindingKind::Note.with(note)));
@@ -426,17 +425,16 @@ async fn complete(
     {
         findings.extend(from.boot.findings(cluster));
     }
-    findings.extend(request.findings);
-    Ok(RunRequest {
-        seed: run.seed,
-        folder: Some(options.folder_for(run, history)?),
-        criteria: options.reporter.criteria(),
-        is_named: run.is_named(),
-        listener: printer.listener(&run.scenario.name, cluster),
-        twin_of: twin.map(|twin| twin.original.clone()),
-        findings,
-        ..request
-    })
+
+    let request = &mut prepared.request;
+    request.findings.splice(0..0, findings);
+    request.seed = run.seed;
+    request.folder = Some(options.folder_for(run, history)?);
+    request.criteria = options.reporter.criteria();
+    request.is_named = run.is_named();
+    request.listener = printer.listener(&run.scenario.name, cluster);
+    request.twin_of = twin.map(|twin| twin.original.clone());
+    Ok(())
 }
 
 /// Puts the user's jobs into a scenario, if there are any, and allows the commands that the user has allowed.
@@ -446,10 +444,12 @@ async fn with_jobs(
     cluster: &LocalCluster,
     jobs: Option<RunningJobs>,
 ) -> Result<PreparedRun, Failure> {
-    let each_run = &options.each_run;
+    let each_run = options.each_run.clone();
     let mut with_jobs = match jobs {
-        Some(jobs) => PreparedRun::of(scenario, each_run, Some(jobs.scenario_jobs), jobs.findings),
-        None => PreparedRun::of(scenario, each_run, None, Vec::new()),
+        Some(jobs) => jobs
+            .scenario_jobs
+            .prepare(scenario, each_run, jobs.findings),
+        None => PreparedRun::without_jobs(scenario.clone(), each_run),
     };
     let request = &mut with_jobs.request;
     request.has_job_files = options.watched.is_some();
@@ -457,7 +457,7 @@ async fn with_jobs(
         && scenario.checks_capacity()
     {
         request.written_jobs = own_jobs::as_written(options, jobs_under_test, cluster).await?;
-    } else if request.scenario_jobs.is_none()
+    } else if with_jobs.jobs.watched().is_none()
         && options
             .watched
             .is_some_and(|jobs_under_test| jobs_under_test.must_run)

@@ -10,6 +10,7 @@ use nomad_harness::Cluster;
 use rehearse_cluster::cluster::ClusterInternals as _;
 use rehearse_cluster::process;
 use rehearse_conformance::{self, CaseVerdict, ConformanceCase, ConformanceOptions};
+use rehearse_diagnosis::PreparedRun;
 use rehearse_nomad::target::Target as _;
 use rehearse_nomad::time_scale::TimeScale;
 use rehearse_scenario::report::Verdict;
@@ -360,7 +361,9 @@ async fn verdict(
     let cluster = builder.start().await.unwrap();
     let mut request = runner::RunRequest::with_seed(1);
     request.test.load = Some(runner::HostProblems::calm());
-    let report = runner::run(scenario, cluster.target(), request).await;
+    let report = PreparedRun::without_jobs(scenario.clone(), request)
+        .run(cluster.target())
+        .await;
     cluster.tear_down().await.unwrap();
     let summary = rehearse_scenario::report::terminal_summary(std::slice::from_ref(&report), false);
     (report.verdict, summary)

@@ -206,7 +206,7 @@ impl<'a> Placement<'a> {
     }
 
     /// Returns whether no node takes the group, so that its job is not registered.
-    pub fn is_impossible(&self) -> bool {
+    pub(crate) fn is_impossible(&self) -> bool {
         self.unmet.is_some() && self.original.unread_clients == 0
     }
 

@@ -226,7 +226,7 @@ impl<'de> Deserialize<'de> for Fault {
     }
 }
 
-pub(crate) fn failure(
+pub fn failure(
     target: &dyn Target,
     agent: &AgentName,
     action: &'static str,

@@ -232,7 +232,7 @@ impl AgentSelector {
     }
 
     /// Returns the job by which it chooses.
-    pub(crate) fn job(&self) -> Option<&str> {
+    pub fn job(&self) -> Option<&str> {
         match self {
             Self::NodeRunning { job } | Self::ConsulBeside { job } => Some(job),
             _ => None,

@@ -46,7 +46,7 @@ pub(crate) enum OnStaleEvidence {
 
 /// Something that the servers have heard or worked out earlier, and on which a probe's answer rests.
 #[derive(Clone, Debug)]
-pub(crate) struct ProbeEvidence {
+pub struct ProbeEvidence {
     pub(crate) about: EvidenceSubject,
     /// When it was true; `None` if there is none, or its age is unknown.
     pub(crate) time: Option<Instant>,

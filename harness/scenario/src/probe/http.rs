@@ -41,7 +41,7 @@ pub enum GetError {
 
 /// Why a request to a task did not get the expected response.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
-pub(crate) enum HttpProbeFailure {
+pub enum HttpProbeFailure {
     #[error(transparent)]
     Error(#[from] GetError),
     #[error("the response does not contain `{expected}`: {body}")]
@@ -50,7 +50,7 @@ pub(crate) enum HttpProbeFailure {
 
 impl HttpProbeFailure {
     /// Returns the HTTP status, if there was an answer.
-    pub(crate) fn status(&self) -> Option<u16> {
+    pub fn status(&self) -> Option<u16> {
         match self {
             Self::Error(GetError::Status { status, .. }) => Some(*status),
             Self::Lacks { .. } => Some(200),
@@ -61,14 +61,14 @@ impl HttpProbeFailure {
 
 /// The address and port of a task, and the relay that reaches it, if any.
 #[derive(Clone)]
-pub(crate) struct TaskPort {
+pub struct TaskPort {
     at: (Ipv4Addr, u16),
     relay: Option<Relay>,
 }
 
 impl TaskPort {
     /// `at` is the address that Nomad reports.
-    pub(crate) fn of(agents: &AgentDirectory, at: (Ipv4Addr, u16)) -> Self {
+    pub fn of(agents: &AgentDirectory, at: (Ipv4Addr, u16)) -> Self {
         Self {
             at: agents.way_to(at),
             relay: agents.relay_to(at.0).cloned(),
@@ -83,7 +83,7 @@ impl TaskPort {
     }
 
     /// Returns the body of the answer.
-    pub(crate) async fn ask(
+    pub async fn ask(
         &self,
         question: &PortCheck,
         within: Duration,

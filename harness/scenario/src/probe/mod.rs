@@ -17,7 +17,7 @@ pub mod drained;
 pub(crate) mod evidence;
 mod failed_allocations;
 pub mod health;
-pub(crate) mod http;
+pub mod http;
 pub(crate) mod leader;
 pub(crate) mod log;
 pub(crate) mod look;
@@ -30,7 +30,7 @@ pub mod own_services;
 mod placement;
 mod registered;
 mod same_allocations;
-pub(crate) mod service;
+pub mod service;
 pub mod settled;
 mod table;
 mod task_event;
@@ -54,7 +54,7 @@ use crate::step::{StepContext, fresh};
 
 pub(crate) use self::allocations::evaluation_details;
 pub use self::bound::CountBound;
-pub(crate) use self::other_job::OtherJob;
+pub use self::other_job::OtherJob;
 pub use self::settled::wait_until_whole;
 pub use self::task_output::output_in;
 pub use rehearse_job::http_check::HttpCheck;
@@ -100,7 +100,7 @@ table::probes! {
 
 /// What `expect` checks. `Display` completes the sentence "expect ...".
 #[async_trait]
-pub(crate) trait Probe: fmt::Display + Sync {
+pub trait Probe: fmt::Display + Sync {
     /// Checks it once. `agents` are those that are expected to work.
     async fn look(&self, context: &StepContext<'_>, agents: &AgentDirectory)
     -> PollOutcome<String>;
@@ -175,7 +175,7 @@ impl Condition {
     }
 
     /// See [`Probe::job`].
-    pub(crate) fn job(&self) -> Option<&str> {
+    pub fn job(&self) -> Option<&str> {
         self.probe().job()
     }
 

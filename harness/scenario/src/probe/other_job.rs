@@ -11,7 +11,7 @@ pub(super) const SAMPLE_COUNT: CountBound = CountBound::Exactly(3);
 pub(super) const SAMPLE_PORT: &str = "http";
 
 /// A job of the user, as the steps before a check have left it.
-pub(crate) struct OtherJob<'a> {
+pub struct OtherJob<'a> {
     pub job: &'a ScenarioJob,
     /// What the sample job would report as its version now, if that is known.
     pub sample_version: Option<&'static str>,

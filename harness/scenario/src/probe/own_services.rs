@@ -46,7 +46,7 @@ pub struct OwnJobProbe {
 }
 
 impl OwnJobProbe {
-    pub(crate) fn new(job: String, expected: ExpectedAllocations) -> Self {
+    pub fn new(job: String, expected: ExpectedAllocations) -> Self {
         Self {
             job,
             expected,
@@ -285,11 +285,7 @@ async fn allocations(
 }
 
 /// Returns whether Nomad will start nothing more of a job, or of the jobs that it has started.
-pub(crate) async fn is_dead(
-    agents: &AgentDirectory,
-    job: &str,
-    kind: JobKind,
-) -> Result<bool, ApiError> {
+pub async fn is_dead(agents: &AgentDirectory, job: &str, kind: JobKind) -> Result<bool, ApiError> {
     let mut ids = vec![job.to_owned()];
     if kind.has_children() {
         let prefix = &format!("{job}/");
@@ -364,7 +360,7 @@ async fn check(
 }
 
 /// Sends a request to each running instance of a service.
-pub(crate) async fn ask_all(
+pub async fn ask_all(
     agents: &AgentDirectory,
     endpoint: &ServiceEndpoint,
     request: &HttpCheck,

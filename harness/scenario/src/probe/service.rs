@@ -53,7 +53,7 @@ pub(super) const WORD: Keyword<Condition> = Keyword {
 };
 
 /// How long an instance may take to answer.
-pub(crate) const ANSWER_WITHIN: Duration = Duration::from_secs(2);
+pub const ANSWER_WITHIN: Duration = Duration::from_secs(2);
 
 /// This many instances of a job are healthy, and each answers HTTP requests.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -189,7 +189,7 @@ pub struct AllocAddress {
 /// Returns the address of an allocation's port.
 ///
 /// Fails if no server answers, or the API returns an error.
-pub(crate) async fn place(
+pub async fn place(
     agents: &AgentDirectory,
     alloc: &str,
     port: &str,
@@ -268,7 +268,7 @@ pub(crate) fn said(body: &str, key: &str) -> Option<String> {
 }
 
 /// Returns the beginning of an answer, which may be a long page.
-pub(crate) fn shortened(body: &str) -> String {
+pub fn shortened(body: &str) -> String {
     const SHOWN: usize = 160;
     let text = body
         .split_whitespace()

@@ -26,7 +26,7 @@ macro_rules! probes {
             &[$($(($syntax::$word.name, crate::grammar::Topic::$topic),)?)+];
 
         impl Condition {
-            pub(crate) fn probe(&self) -> &dyn Probe {
+            pub fn probe(&self) -> &dyn Probe {
                 match self {
                     $($(Self::$name(probe @ $probe { .. }) => probe,)? $(Self::$name => &$place::$unit,)?)+
                 }

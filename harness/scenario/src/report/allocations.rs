@@ -10,59 +10,59 @@ use serde::{Deserialize, Serialize};
 
 /// An allocation in a run's report. Times are milliseconds since the start of the run.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct ReportedAllocation {
-    pub(crate) id: String,
+pub struct ReportedAllocation {
+    pub id: String,
     /// `job.group[0]`.
-    pub(crate) name: String,
+    pub name: String,
     /// For a job that a periodic one has started, the periodic one.
-    pub(crate) job: String,
-    pub(crate) group: String,
-    pub(crate) node: String,
+    pub job: String,
+    pub group: String,
+    pub node: String,
     /// The version of the job when the allocation was first seen.
-    pub(crate) version: u64,
+    pub version: u64,
     /// The last status that its client has reported.
-    pub(crate) status: ClientStatus,
-    pub(crate) created_ms: f64,
-    pub(crate) healthy_ms: Option<f64>,
+    pub status: ClientStatus,
+    pub created_ms: f64,
+    pub healthy_ms: Option<f64>,
     /// Whether Nomad has called it unhealthy, or one of its ports did not answer after a failed run.
     #[serde(default)]
-    pub(crate) is_unhealthy: bool,
+    pub is_unhealthy: bool,
     /// When Nomad decided to stop it.
-    pub(crate) stop_ms: Option<f64>,
-    pub(crate) tasks: BTreeMap<String, ReportedTask>,
+    pub stop_ms: Option<f64>,
+    pub tasks: BTreeMap<String, ReportedTask>,
     /// Files that its tasks have written into its own folder.
-    pub(crate) files: Vec<String>,
+    pub files: Vec<String>,
 }
 
 /// A task in a run's report, with its events and its last output.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct ReportedTask {
+pub struct ReportedTask {
     /// The oldest first.
-    pub(crate) events: Vec<ReportedTaskEvent>,
+    pub events: Vec<ReportedTaskEvent>,
     /// Its last lines when it first failed, or else at the end of a failed run.
-    pub(crate) output: Option<Vec<String>>,
+    pub output: Option<Vec<String>>,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct ReportedTaskEvent {
-    pub(crate) at_ms: f64,
+pub struct ReportedTaskEvent {
+    pub at_ms: f64,
     /// Nomad's type of the event.
-    pub(crate) kind: String,
-    pub(crate) message: String,
+    pub kind: String,
+    pub message: String,
     /// On its client's clock.
     #[serde(skip)]
-    pub(crate) nanos: i64,
+    pub nanos: i64,
     /// Those of [`DETAILS`] that the event has.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub(crate) details: BTreeMap<String, String>,
+    pub details: BTreeMap<String, String>,
 }
 
 /// Nomad's details on how a task has ended.
-pub(crate) const DETAILS: [&str; 4] = ["exit_code", "fails_task", "oom_killed", "signal"];
+pub const DETAILS: [&str; 4] = ["exit_code", "fails_task", "oom_killed", "signal"];
 
 /// What has made Nomad restart a task that was running.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum RestartReason {
+pub enum RestartReason {
     User,
     Template,
     CheckRestart,
@@ -71,17 +71,17 @@ pub(crate) enum RestartReason {
 
 /// One start of a task's program.
 #[derive(Clone, Copy)]
-pub(crate) struct TaskAttempt<'t> {
-    pub(crate) start: &'t ReportedTaskEvent,
+pub struct TaskAttempt<'t> {
+    pub start: &'t ReportedTaskEvent,
     /// The event with which Nomad asked it to end.
-    pub(crate) request: Option<&'t ReportedTaskEvent>,
-    pub(crate) end: Option<&'t ReportedTaskEvent>,
+    pub request: Option<&'t ReportedTaskEvent>,
+    pub end: Option<&'t ReportedTaskEvent>,
     /// Whether it ended by itself, and should not have.
-    pub(crate) has_crashed: bool,
+    pub has_crashed: bool,
 }
 
 impl TaskAttempt<'_> {
-    pub(crate) fn length_ms(&self, now_ms: f64) -> f64 {
+    pub fn length_ms(&self, now_ms: f64) -> f64 {
         self.end.map_or(now_ms, |end| end.at_ms) - self.start.at_ms
     }
 }
@@ -97,21 +97,21 @@ impl EventOfTask for ReportedTaskEvent {
 }
 
 impl ReportedTaskEvent {
-    pub(crate) fn is_sigkill(&self) -> bool {
+    pub fn is_sigkill(&self) -> bool {
         self.detail("signal") == "9" || self.detail("exit_code") == "137"
     }
 
-    pub(crate) fn is_out_of_memory(&self) -> bool {
+    pub fn is_out_of_memory(&self) -> bool {
         self.detail("oom_killed") == "true"
     }
 
-    pub(crate) fn is_restart(&self) -> bool {
+    pub fn is_restart(&self) -> bool {
         self.kind == "Restart Signaled"
     }
 
     /// Returns the first key, variable or secret that a template waits for: the function that reads it, its path, and
     /// what production must have. Nomad tells that only as a text, such as `Missing: kv.block(app/port@dc1)`.
-    pub(crate) fn missing(&self) -> Option<(&'static str, &str, Assumption)> {
+    pub fn missing(&self) -> Option<(&'static str, &str, Assumption)> {
         let pattern = regex::regex!(r"(kv\.block|nomad\.var\.block|vault\.read)\(([^@)]+)");
         let (_, [source, path]) = pattern.captures(&self.message)?.extract();
         Some(match source {
@@ -121,7 +121,7 @@ impl ReportedTaskEvent {
         })
     }
 
-    pub(crate) fn restart_reason(&self) -> Option<RestartReason> {
+    pub fn restart_reason(&self) -> Option<RestartReason> {
         if !self.is_restart() {
             return None;
         }
@@ -137,29 +137,29 @@ impl ReportedTaskEvent {
 }
 
 impl ReportedTask {
-    pub(crate) fn is_running(&self) -> bool {
+    pub fn is_running(&self) -> bool {
         self.last_life().is_some_and(|life| life.end.is_none())
     }
 
-    pub(crate) fn last_life(&self) -> Option<TaskAttempt<'_>> {
+    pub fn last_life(&self) -> Option<TaskAttempt<'_>> {
         self.lives().pop()
     }
 
-    pub(crate) fn has_crashed(&self) -> bool {
+    pub fn has_crashed(&self) -> bool {
         self.lives().iter().any(|life| life.has_crashed)
     }
 
     /// Returns its newest event, unless that is its start.
-    pub(crate) fn recent_event(&self) -> Option<&ReportedTaskEvent> {
+    pub fn recent_event(&self) -> Option<&ReportedTaskEvent> {
         cause::since_last_start(&self.events).last()
     }
 
     /// Returns the line with which its program has said why it ends.
-    pub(crate) fn last_line(&self) -> Option<&str> {
+    pub fn last_line(&self) -> Option<&str> {
         cause::last_line(self.output.as_ref()?)
     }
 
-    pub(crate) fn cause(&self) -> Option<TaskCause<'_, ReportedTaskEvent>> {
+    pub fn cause(&self) -> Option<TaskCause<'_, ReportedTaskEvent>> {
         cause::of_task(&self.events)
     }
 
@@ -169,16 +169,16 @@ impl ReportedTask {
     }
 
     /// Returns why its client could not start it, or had to end it.
-    pub(crate) fn start_error(&self) -> Option<&ReportedTaskEvent> {
+    pub fn start_error(&self) -> Option<&ReportedTaskEvent> {
         self.event_of(TaskCauseKind::CannotStart)
     }
 
     /// Returns the event that says what its templates still wait for.
-    pub(crate) fn missing_data(&self) -> Option<&ReportedTaskEvent> {
+    pub fn missing_data(&self) -> Option<&ReportedTaskEvent> {
         self.event_of(TaskCauseKind::MissingData)
     }
 
-    pub(crate) fn lives(&self) -> Vec<TaskAttempt<'_>> {
+    pub fn lives(&self) -> Vec<TaskAttempt<'_>> {
         let mut lives = Vec::new();
         for attempt in self.events.chunk_by(|_, next| next.kind != STARTED) {
             if attempt[0].kind == STARTED {
@@ -197,53 +197,53 @@ impl ReportedTask {
 
 impl ReportedAllocation {
     /// Returns the events of all its tasks.
-    pub(crate) fn events(&self) -> impl Iterator<Item = &ReportedTaskEvent> {
+    pub fn events(&self) -> impl Iterator<Item = &ReportedTaskEvent> {
         self.tasks.values().flat_map(|task| &task.events)
     }
 
-    pub(crate) fn has_crashed(&self) -> bool {
+    pub fn has_crashed(&self) -> bool {
         self.tasks.values().any(ReportedTask::has_crashed)
     }
 
     /// Returns the way in which its tasks fail, if Nomad reports one.
-    pub(crate) fn cause_kind(&self) -> Option<TaskCauseKind> {
+    pub fn cause_kind(&self) -> Option<TaskCauseKind> {
         let causes = self.tasks.values().filter_map(ReportedTask::cause);
         causes.map(|cause| cause.kind).min()
     }
 
-    pub(crate) fn has_event(&self, kind: &str) -> bool {
+    pub fn has_event(&self, kind: &str) -> bool {
         self.events().any(|event| event.kind == kind)
     }
 
     /// Returns the starts of all its tasks.
-    pub(crate) fn lives(&self) -> impl Iterator<Item = TaskAttempt<'_>> {
+    pub fn lives(&self) -> impl Iterator<Item = TaskAttempt<'_>> {
         self.tasks.values().flat_map(ReportedTask::lives)
     }
 
     /// Returns the last start of each of its tasks.
-    pub(crate) fn last_lives(&self) -> impl Iterator<Item = TaskAttempt<'_>> {
+    pub fn last_lives(&self) -> impl Iterator<Item = TaskAttempt<'_>> {
         self.tasks.values().filter_map(ReportedTask::last_life)
     }
 
-    pub(crate) fn start_errors(&self) -> impl Iterator<Item = &ReportedTaskEvent> {
+    pub fn start_errors(&self) -> impl Iterator<Item = &ReportedTaskEvent> {
         self.tasks.values().filter_map(ReportedTask::start_error)
     }
 
-    pub(crate) fn missing_data(&self) -> impl Iterator<Item = &ReportedTaskEvent> {
+    pub fn missing_data(&self) -> impl Iterator<Item = &ReportedTaskEvent> {
         self.tasks.values().filter_map(ReportedTask::missing_data)
     }
 
-    pub(crate) fn runs(&self, task: &str) -> bool {
+    pub fn runs(&self, task: &str) -> bool {
         self.tasks.get(task).is_some_and(ReportedTask::is_running)
     }
 
     /// Returns whether it was created later than another one, in its place.
-    pub(crate) fn follows(&self, other: &Self) -> bool {
+    pub fn follows(&self, other: &Self) -> bool {
         self.name == other.name && self.created_ms > other.created_ms
     }
 
     /// Returns when the last of its tasks first started.
-    pub(crate) fn started_ms(&self) -> Option<f64> {
+    pub fn started_ms(&self) -> Option<f64> {
         let starts = self
             .tasks
             .values()
@@ -252,7 +252,7 @@ impl ReportedAllocation {
     }
 
     /// Returns when it stopped running, if it did.
-    pub(crate) fn ended_ms(&self) -> Option<f64> {
+    pub fn ended_ms(&self) -> Option<f64> {
         let ends = self.last_lives().filter_map(|life| Some(life.end?.at_ms));
         match self.status {
             ClientStatus::Pending | ClientStatus::Running => None,
@@ -262,7 +262,7 @@ impl ReportedAllocation {
     }
 }
 
-pub(crate) fn hide_secrets(secrets: &RunSecrets, allocations: &mut [ReportedAllocation]) {
+pub fn hide_secrets(secrets: &RunSecrets, allocations: &mut [ReportedAllocation]) {
     for task in allocations
         .iter_mut()
         .flat_map(|alloc| alloc.tasks.values_mut())

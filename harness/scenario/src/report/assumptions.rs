@@ -7,7 +7,7 @@ const NAMED_MAX: usize = 3;
 const WIDTH: usize = 100;
 
 /// Returns a sentence about each kind, with its assumptions.
-pub(crate) fn grouped<'f>(all: &[&'f RunFinding]) -> Vec<(String, Vec<&'f RunFinding>)> {
+pub fn grouped<'f>(all: &[&'f RunFinding]) -> Vec<(String, Vec<&'f RunFinding>)> {
     let mut groups: Vec<(String, Vec<&RunFinding>)> = Vec::new();
     for finding in all {
         let topic = topic(finding).unwrap_or("other things are true");
@@ -33,7 +33,7 @@ pub(crate) fn grouped<'f>(all: &[&'f RunFinding]) -> Vec<(String, Vec<&'f RunFin
     groups
 }
 
-pub(crate) fn topic(finding: &RunFinding) -> Option<&str> {
+pub fn topic(finding: &RunFinding) -> Option<&str> {
     finding.subjects.iter().find_map(|subject| match subject {
         RunFindingSubject::Topic(topic) => Some(topic.as_str()),
         _ => None,
@@ -41,7 +41,7 @@ pub(crate) fn topic(finding: &RunFinding) -> Option<&str> {
 }
 
 /// Returns the lines for `rehearse.hcl` that confirm what no run can test.
-pub(crate) fn answers(all: &[&RunFinding]) -> Vec<String> {
+pub fn answers(all: &[&RunFinding]) -> Vec<String> {
     let mut facts = std::collections::BTreeSet::new();
     for subject in all.iter().flat_map(|finding| &finding.subjects) {
         if let RunFindingSubject::Fact(fact) = subject {
@@ -70,7 +70,7 @@ pub(crate) fn answers(all: &[&RunFinding]) -> Vec<String> {
 }
 
 /// Returns the lines for a terminal.
-pub(crate) fn lines(all: &[&RunFinding]) -> Vec<String> {
+pub fn lines(all: &[&RunFinding]) -> Vec<String> {
     let groups = grouped(all).into_iter();
     groups
         .map(|(sentence, group)| format!("{}{sentence}", group[0].kind.prefix()))

@@ -1,6 +1,5 @@
 //! What a report's findings say about the run and its jobs.
 
-use rehearse_job::OldVersionUse;
 use rehearse_nomad::accept::{self, Acceptance, ConcernKind, Criteria};
 use rehearse_nomad::finding::{self, RunFinding, RunFindingKind};
 
@@ -23,7 +22,7 @@ impl Report {
         finding::to_notes(findings.filter(|found| kinds.contains(&found.kind)))
     }
 
-    pub(crate) fn add_notes(&mut self, texts: impl IntoIterator<Item = String>) {
+    pub fn add_notes(&mut self, texts: impl IntoIterator<Item = String>) {
         for text in texts {
             self.findings.push(RunFindingKind::Note.with(text));
         }
@@ -122,29 +121,9 @@ impl Report {
             .collect()
     }
 
-    /// Returns whether it is the first run of `job test` or `app`.
+    /// Returns whether its scenario has only started the user's jobs.
     pub fn starts_jobs(&self) -> bool {
         self.scenario == crate::scenario::JOB_START && !self.not_run && !self.jobs().is_empty()
-    }
-
-    /// Returns the jobs whose versions from before the change of `--since` cannot be rolled out from. The change may be
-    /// the one that mends them, so the run has removed all jobs, and must be repeated with the new versions of these.
-    pub fn old_versions_to_replace(&self) -> Vec<&str> {
-        let mut jobs = Vec::new();
-        for (job, observed) in &self.observed {
-            let has_failed = self.cause_in(job).is_some() || self.has_abandoned(job);
-            let is_replaced = match observed.old_version {
-                None => false,
-                Some(OldVersionUse::Comparison) => true,
-                Some(OldVersionUse::Rollout) => {
-                    has_failed && (self.starts_jobs() || observed.has_old_version_crashed)
-                }
-            };
-            if is_replaced {
-                jobs.push(job.as_str());
-            }
-        }
-        jobs
     }
 
     /// Returns why a job has not passed, if the run has found that in the job itself.
@@ -176,19 +155,19 @@ impl Report {
     }
 
     /// Returns whether a job has stopped at a failure that the user has accepted.
-    pub(crate) fn has_abandoned(&self, job: &str) -> bool {
+    pub fn has_abandoned(&self, job: &str) -> bool {
         self.all(RunFindingKind::Abandoned)
             .any(|found| found.is_about(job))
     }
 
     /// Returns whether a cause of its failure is about a job.
-    pub(crate) fn blames_job(&self) -> bool {
+    pub fn blames_job(&self) -> bool {
         self.all(RunFindingKind::Cause)
             .any(|cause| cause.jobs().next().is_some())
     }
 
     /// If some jobs have failed, names the others. They must have got through all steps.
-    pub(crate) fn add_passed_jobs(&mut self) {
+    pub fn add_passed_jobs(&mut self) {
         let mut jobs = Vec::from_iter(self.jobs().into_iter().map(str::to_owned));
         jobs.retain(|job| self.cause_in(job).is_none() && !self.has_abandoned(job));
         if !jobs.is_empty() && self.blames_job() {
@@ -206,7 +185,7 @@ impl Report {
     }
 
     /// Returns how much of the user's application took part.
-    pub(crate) fn tested(&self) -> Option<String> {
+    pub fn tested(&self) -> Option<String> {
         let parts = [
             RunFindingKind::Tested,
             RunFindingKind::NoRequests,

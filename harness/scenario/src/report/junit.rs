@@ -10,14 +10,14 @@ use super::text::MINOR;
 use super::{Report, Verdict};
 
 /// A test case. Its texts are not escaped yet.
-pub(crate) struct JunitCase<'r> {
-    pub(crate) class: &'r str,
-    pub(crate) name: String,
-    pub(crate) took_ms: f64,
+pub struct JunitCase<'r> {
+    pub class: &'r str,
+    pub name: String,
+    pub took_ms: f64,
     /// `None` if it does not count for the result.
-    pub(crate) verdict: Option<Verdict>,
-    pub(crate) reason: String,
-    pub(crate) output: Vec<String>,
+    pub verdict: Option<Verdict>,
+    pub reason: String,
+    pub output: Vec<String>,
 }
 
 /// Returns a test suite with a test case for each report.
@@ -68,7 +68,7 @@ fn case<'r>(report: &'r Report, name: &str, number: usize) -> JunitCase<'r> {
     }
 }
 
-pub(crate) fn suite(cases: &[JunitCase<'_>]) -> String {
+pub fn suite(cases: &[JunitCase<'_>]) -> String {
     let count = |element| {
         cases
             .iter()

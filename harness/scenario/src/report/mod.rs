@@ -1,13 +1,13 @@
 //! Reports: the result of a run as plain data, and functions that convert it to several formats without any
 //! input or output.
 
-pub(crate) mod allocations;
-pub(crate) mod assumptions;
+pub mod allocations;
+pub mod assumptions;
 mod findings;
 pub mod html;
 mod inventory;
 mod json;
-pub(crate) mod junit;
+pub mod junit;
 pub mod markdown;
 mod notes;
 mod outages;

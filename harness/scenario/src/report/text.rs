@@ -187,7 +187,7 @@ pub fn details_of_cause(findings: &[RunFinding]) -> Vec<String> {
     lines
 }
 
-pub(crate) fn details_of_job(findings: &[RunFinding], job: Option<&str>) -> Vec<String> {
+pub fn details_of_job(findings: &[RunFinding], job: Option<&str>) -> Vec<String> {
     let mut lines = Vec::new();
     for kind in [
         RunFindingKind::Line,
@@ -296,9 +296,7 @@ fn time_spent(reports: &[Report]) -> Option<String> {
 }
 
 /// Names the entries that have accepted these findings, if there are any.
-pub(crate) fn accepted_entries<'f>(
-    findings: impl IntoIterator<Item = &'f RunFinding>,
-) -> Option<String> {
+pub fn accepted_entries<'f>(findings: impl IntoIterator<Item = &'f RunFinding>) -> Option<String> {
     const NAMED_MAX: usize = 3;
     let entries = BTreeSet::from_iter(findings.into_iter().filter_map(Acceptance::of));
     let names = match entries.len() {
@@ -311,7 +309,7 @@ pub(crate) fn accepted_entries<'f>(
     Some(format!("accepted: {names}"))
 }
 
-pub(crate) fn total_line(reports: &[Report]) -> String {
+pub fn total_line(reports: &[Report]) -> String {
     let simulated = if reports.iter().any(|report| report.engine.simulated) {
         " (SIMULATED: nothing here ran on Nomad itself)"
     } else {

@@ -121,7 +121,7 @@ fn in_configuration(secrets: &RunSecrets, configuration: &mut Configuration) {
     }
 }
 
-pub(super) fn in_findings(secrets: &RunSecrets, findings: &mut [RunFinding]) {
+pub fn in_findings(secrets: &RunSecrets, findings: &mut [RunFinding]) {
     let of_settings = secrets.for_settings();
     for finding in findings {
         for text in finding.remedy.iter_mut().chain([&mut finding.text]) {
@@ -147,7 +147,8 @@ mod tests {
     use rehearse_nomad::finding::RunFindingKind;
 
     use crate::fake::{Defects, FakeTarget};
-    use crate::runner::{RunRequest, run};
+    use crate::runner::RunRequest;
+    use crate::runner::tests::run_plain;
 
     #[tokio::test(flavor = "multi_thread")]
     async fn a_run_hides_the_values_of_its_steps_but_not_its_names() {
@@ -173,7 +174,7 @@ mod tests {
             ],
             ..RunRequest::with_seed(1)
         };
-        let notes = run(&scenario, &target, request).await.notes();
+        let notes = run_plain(&scenario, &target, request).await.notes();
         assert_eq!(notes[0], "shopfront whoami password (secret) (secret)");
     }
 }

@@ -13,7 +13,7 @@ use crate::step::StepContext;
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct HostProblems {
     /// Describes a time in which the runner got no processor time.
-    pub(super) stall: Option<String>,
+    pub stall: Option<String>,
     /// Describes slow processors.
     pub(super) busy: Option<String>,
     /// Describes a slow or full disk.

@@ -1,12 +1,11 @@
 //! Runs a scenario on a cluster. It executes the steps in order and records a timeline. In any case, all
-//! faults are healed at the end, the newest first.
+//! faults are healed at the end, the newest first. [`Run`] has the phases.
 //!
 //! A run only proves something if everything except Nomad works. If an agent's process ended unexpectedly,
 //! this program got no processor time for a second, or a fault could not be injected or had no effect, the result is
 //! inconclusive, unless there was a failure that none of this explains.
 
 mod disk;
-mod explain;
 mod fitness;
 mod folder;
 mod guarded;
@@ -16,6 +15,7 @@ mod hung;
 mod inject;
 mod jobs;
 mod machine;
+mod mistakes;
 mod observe;
 mod post_mortem;
 mod recording;
@@ -23,67 +23,46 @@ mod request;
 mod residue;
 mod restore;
 mod result;
+mod run;
 mod side_by_side;
 mod steps;
 mod strain;
 mod supervisor;
-mod traffic;
 mod undo;
 mod watch;
 
 use std::panic::AssertUnwindSafe;
-use std::sync::Arc;
-use std::time::Duration;
 
 use futures::FutureExt as _;
-use machine::LoadMeter;
-use observe::Observer;
-use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::inventory::Inventory;
-use rehearse_nomad::journal::JournalError;
 use rehearse_nomad::setting::ValueStorage;
 use rehearse_nomad::target::{Capability, Target};
 use rehearse_nomad::timeline::{TimelineEventKind, TimelineRecorder, millis};
 use rehearse_nomad::{finding, spent};
 use residue::States;
-use result::StepsResult;
 use watch::Death;
 
 use self::supervisor::Supervisor;
 use crate::inventory;
-use crate::job_test::diagnosis::{self, FailureWatcher, reporting};
 use crate::report::allocations::ReportedAllocation;
 use crate::report::{AgentReport, Report, Verdict};
 use crate::scenario::Scenario;
-use crate::step::journal::RunJournal;
-use crate::step::{ActiveFaults, Step, StepContext, heal_all, last_check};
+use crate::step::{StepContext, heal_all, last_check};
 use crate::workload::StopReason;
 
 pub use crate::step::inputs::UserAgentConfig;
-pub use explain::explain_start;
 pub use folder::ReportFolder;
 pub use inject::inject_and_keep;
 pub use machine::{BusyWatch, HostProblems};
 pub use recording::RunRecording;
 pub use request::{ClusterFate, RunRequest, TestInputs};
+pub use result::{StepsResult, with_possible_cause};
+pub use run::{Run, StartedRun};
 pub use side_by_side::{CurrentRuns, RunsBeside};
-pub use traffic::WatchedTraffic;
+pub use supervisor::StepWatcher;
 pub use undo::{
     UndoOutcome, UndoScope, machine_faults_by_hand, undo_except, undo_jobs, undo_leftovers,
 };
-
-/// Runs a scenario and restores the cluster. It does not panic, whatever the cluster does; all problems are
-/// in the report.
-pub async fn run(scenario: &Scenario, target: &dyn Target, mut request: RunRequest) -> Report {
-    // This future is too large to be copied on the stack of a test.
-    spent::accounted(Box::pin(async move {
-        if let Some(why) = scenario.certain_failure(target).await {
-            request.fail_at_once(why);
-        }
-        play(scenario, target, request).await
-    }))
-    .await
-}
 
 /// Writes the report of a scenario that cannot run on this cluster, or on the one that it would get.
 pub async fn skip(
@@ -125,213 +104,13 @@ pub async fn wait_until_healthy(
     fitness::wait(&StepContext::without_run(target)).await
 }
 
-async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest) -> Report {
-    request.secrets.add_all(&scenario.secrets());
-    let inputs = request.step_inputs();
-    let (seed, folder, listener) = (request.seed, request.folder.take(), request.listener.take());
-    let recorder = TimelineRecorder::hiding(request.secrets.with_tokens_of(target), listener);
-    let mut report = new_report(scenario, target, seed, &recorder);
-    report.findings = target.findings();
-    report.findings.append(&mut request.findings);
-    report.evidence = folder.as_ref().map(|folder| folder.display_path());
-    let scenario_jobs = request.scenario_jobs.as_ref();
-    if reporting::begin(
-        scenario_jobs,
-        &request.mistakes,
-        &request.criteria,
-        &mut report,
-    ) {
-        reporting::add_lines_of_cause(&mut report.findings, scenario_jobs);
-        return finish(request.judged(report), (&recorder, &[]), folder, None).await;
-    }
-    add_inventory(&mut report, request.inventory.take(), target).await;
-    let journal = match prepare(scenario, target, &request, &mut report).await {
-        Ok(journal) => journal,
-        Err((verdict, reason)) => {
-            (report.verdict, report.reason) = (verdict, Some(reason));
-            let report = request.judged(report);
-            return finish(report, (&recorder, &[]), folder, Some(target)).await;
-        }
-    };
-    record_start(&recorder, &report);
-    let context = StepContext::new(target, recorder.clone(), ActiveFaults::default(), seed);
-    let mut context = context.journaled(journal.clone());
-    context.inputs = inputs;
-    context.bootstraps_itself = scenario.all_steps().into_iter().any(Step::bootstraps);
-    context.watch_outputs_for(&scenario.all_steps());
-    context.mark_logs_for(&scenario.steps).await;
-    let meter = LoadMeter::start(&context, &request.test);
-    let everywhere = context.everywhere();
-    let observed = context.in_all_namespaces(&everywhere);
-    let observer = Observer::start(&observed, &recorder, !target.has_snapshot());
-    let mut watcher = FailureWatcher::start(&context, Duration::ZERO).await;
-    let (result, before) =
-        run_and_heal(scenario, &request, &context, &mut watcher, &mut report).await;
-    let allocations = judge(
-        scenario,
-        &request,
-        &context,
-        watcher,
-        meter,
-        result,
-        &mut report,
-    )
-    .await;
-    report.runs_beside = request.runs_beside.most();
-    report.measures.extend(context.measures());
-    if let Some(scenario_jobs) = scenario_jobs {
-        scenario_jobs.add_plain_measures(scenario, &mut report.measures);
-    }
-    let keeps_jobs = (request.keeps_jobs || request.keep && report.verdict != Verdict::Passed)
-        && report.old_versions_to_replace().is_empty();
-    clean_up(&request, &context, keeps_jobs, before, &mut report).await;
-    if let Some(journal) = journal {
-        // On a live cluster, `heal` must still be able to bring back a job that was replaced.
-        journal.end(keeps_jobs && !target.is_live());
-    }
-    observer.stop();
-    let report = request.judged(report);
-    finish(report, (&recorder, &allocations), folder, Some(target)).await
-}
-
-/// Returns the journal of a run that can begin, or else its verdict and the reason.
-async fn prepare(
-    scenario: &Scenario,
-    target: &dyn Target,
-    request: &RunRequest,
-    report: &mut Report,
-) -> Result<Option<Arc<RunJournal>>, (Verdict, String)> {
-    if let Some(reason) = why_skipped(scenario, target, request).await {
-        return Err((Verdict::Skipped, reason));
-    }
-    report.add_notes(scenario.note_on_size(target));
-    begin_journal(scenario, target).map_err(|error| (Verdict::Inconclusive, with_causes(&error)))
-}
-
-fn record_start(recorder: &TimelineRecorder, report: &Report) {
-    let words = format!(
-        "`{}` on cluster `{}`, {}, seed {}",
-        report.scenario, report.cluster, report.engine_label, report.seed
-    );
-    recorder.record(TimelineEventKind::RunStarted, None, words);
-}
-
-/// Completes the recording, and puts its verdict into the report. Returns what happened to all allocations.
-async fn judge(
-    scenario: &Scenario,
-    request: &RunRequest,
-    context: &StepContext<'_>,
-    failure_watcher: FailureWatcher,
-    meter: LoadMeter,
-    steps: StepsResult,
-    report: &mut Report,
-) -> Vec<ReportedAllocation> {
-    let last = report.steps.last().filter(|_| report.steps_left_out == 0);
-    let failed = last.filter(|step| step.verdict == Verdict::Failed);
-    let failed = failed.and_then(|step| scenario.steps.get(step.number - 1));
-    let failed = failed.filter(|step| !context.spares_other_jobs(step));
-    let is_complete =
-        failed.is_none() && matches!(steps, StepsResult::Passed | StepsResult::Failed { .. });
-    if matches!(steps, StepsResult::Inconclusive { .. }) {
-        report.findings.extend(failure_watcher.unfinished_waits());
-    }
-    report.findings.splice(0..0, context.take_findings());
-    report.capacity = context.take_capacity();
-    let seen = diagnosis::observe(context, failure_watcher, failed).await;
-    let scenario_jobs = request.scenario_jobs.as_ref();
-    if request.ignores_jobs {
-        report
-            .findings
-            .push(finding::RunFindingKind::Tested.with("your jobs did not run"));
-    } else if let Some(scenario_jobs) = scenario_jobs {
-        report.findings.extend(reporting::tested(
-            scenario,
-            scenario_jobs,
-            &seen.allocations,
-        ));
-    }
-    report.observed = seen.observed();
-    let has_failure = matches!(steps, StepsResult::Failed { .. }) || !seen.dropped.is_empty();
-    let mut obstacle = None;
-    if has_failure && !context.target.has_snapshot() {
-        obstacle = post_mortem::obstacle(scenario, context).await;
-    }
-    if obstacle.is_some() {
-        report.scheduler.violations.clear();
-    }
-    let recording = RunRecording {
-        steps,
-        seen,
-        obstacle,
-        has_stayed_wrong: context.has_stayed_wrong(),
-        load: meter.stop().await.or_busy(context.slowdown_when_late()),
-    };
-    (report.verdict, report.reason) = recording.judge(&request.criteria, &mut report.findings);
-    reporting::add_lines_of_cause(&mut report.findings, scenario_jobs);
-    if is_complete && context.judges_each_job() && recording.load.stall.is_none() {
-        report.add_passed_jobs();
-    }
-    if let Err(error) = request.test.store(&recording) {
-        report.add_notes([format!("cannot store the recording: {error}")]);
-    }
-    recording.seen.allocations
-}
-
-/// Starts the journal, if the cluster outlives this process.
-fn begin_journal(
-    scenario: &Scenario,
-    target: &dyn Target,
-) -> Result<Option<Arc<RunJournal>>, JournalError> {
-    let Some(path) = target.journal() else {
-        return Ok(None);
-    };
-    let journal = RunJournal::open(&path)?;
-    journal.begin(&scenario.name)?;
-    Ok(Some(Arc::new(journal)))
-}
-
-/// Returns why the scenario cannot run here. This tests the capabilities that it needs.
-async fn why_skipped(
-    scenario: &Scenario,
-    target: &dyn Target,
-    request: &RunRequest,
-) -> Option<String> {
-    if let Some(why) = scenario.missing_on(target) {
-        let other_way = if target.has_users_files() {
-            "; your files decide what it has, so use a twin of it (`--like`)"
-        } else {
-            ""
-        };
-        return Some(format!("scenario `{}` {why}{other_way}", scenario.name));
-    }
-    if let Some(why) = scenario.missing_zones(target).await {
-        return Some(format!("scenario `{}` {why}", scenario.name));
-    }
-    if let (Some(command), None) = (scenario.first_command(), &request.command_variables) {
-        return Some(format!(
-            "scenario `{}` runs `{command}` on this machine (hint: rehearse run --allow-commands)",
-            scenario.name
-        ));
-    }
-    for capability in scenario.needs() {
-        if let Some(why) = target.lacks(capability).await {
-            return Some(format!(
-                "scenario `{}` needs `{}`, which does not work here: {why}",
-                scenario.name,
-                capability.word()
-            ));
-        }
-    }
-    None
-}
-
 /// Runs the steps on a healthy cluster, and heals all faults. Also returns the state of the agents' networks
 /// and limits from before the first fault.
 async fn run_and_heal(
     scenario: &Scenario,
     request: &RunRequest,
     context: &StepContext<'_>,
-    failure_watcher: &mut FailureWatcher,
+    watcher: &mut dyn StepWatcher,
     report: &mut Report,
 ) -> (StepsResult, States) {
     if let Some(dead) = fitness::not_running(context.target).await {
@@ -355,14 +134,8 @@ async fn run_and_heal(
     let before = residue::read_states(context.target, scenario).shared();
     let context = &context.no_fault_before(before.clone().map(drop));
     // If a bug in this program causes a panic, the active faults are still healed.
-    let steps = AssertUnwindSafe(run_and_check(
-        scenario,
-        request,
-        context,
-        failure_watcher,
-        report,
-    ))
-    .catch_unwind();
+    let steps =
+        AssertUnwindSafe(run_and_check(scenario, request, context, watcher, report)).catch_unwind();
     let (before, result) = futures::join!(before, steps);
     let result = result.unwrap_or_else(|_| StepsResult::Inconclusive {
         why: "a step failed because of a bug in this program (its message is above)".to_owned(),
@@ -487,19 +260,14 @@ async fn run_and_check(
     scenario: &Scenario,
     request: &RunRequest,
     context: &StepContext<'_>,
-    failure_watcher: &mut FailureWatcher,
+    watcher: &mut dyn StepWatcher,
     report: &mut Report,
 ) -> StepsResult {
     last_check::prepare(context).await;
     let cut = watch::wait_for_early_end(context.clone(), request.interrupt.clone());
     let context = &context.cut_by(cut.boxed().shared());
-    let mut supervisor = Supervisor::start(
-        &scenario.steps,
-        request.until,
-        context,
-        failure_watcher,
-        report,
-    );
+    let mut supervisor =
+        Supervisor::start(&scenario.steps, request.until, context, watcher, report);
     let result = steps::run(&scenario.steps, context, &mut supervisor, report).await;
     supervisor.finish(context, report);
     match result {

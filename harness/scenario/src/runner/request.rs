@@ -8,8 +8,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use rehearse_job::ScenarioJob;
 use rehearse_nomad::accept::Criteria;
-use rehearse_nomad::finding::{RunFinding, RunFindingKind};
+use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::interrupt::Interrupt;
 use rehearse_nomad::inventory::Inventory;
 use rehearse_nomad::secrets::RunSecrets;
@@ -18,9 +19,6 @@ use rehearse_nomad::twin::OriginalCluster;
 
 use super::{HostProblems, ReportFolder, RunsBeside, strain};
 use crate::guard::LiveRunGuard;
-use crate::job_test::ScenarioJobs;
-use crate::job_test::diagnosis::reporting;
-use crate::report::Report;
 use crate::step::inputs::{StepInputs, UserAgentConfig};
 
 /// How to run a scenario. A command fills in its options once, and each of its runs completes a copy.
@@ -45,9 +43,11 @@ pub struct RunRequest {
     pub is_named: bool,
     /// What is known before the run.
     pub findings: Vec<RunFinding>,
-    /// The user's jobs, if the scenario runs them.
-    pub scenario_jobs: Option<ScenarioJobs>,
-    /// What is wrong with the scenario's own jobs, or with the cluster. The run fails at once.
+    /// The user's jobs that the steps register.
+    pub own_jobs: Vec<ScenarioJob>,
+    /// Whether the steps of the other jobs go on if one of those fails.
+    pub judges_each_job: bool,
+    /// What is wrong with the jobs, or with the cluster. The run fails at once.
     pub mistakes: Vec<RunFinding>,
     /// The user's jobs as Nomad has read them, if the scenario submits them to a snapshot's state.
     pub written_jobs: Vec<serde_json::Value>,
@@ -55,8 +55,6 @@ pub struct RunRequest {
     pub keeps_jobs: bool,
     pub cluster_fate: ClusterFate,
     pub runs_beside: RunsBeside,
-    /// Whether the user has given jobs that this scenario cannot run.
-    pub ignores_jobs: bool,
     /// The environment variables for commands on this machine; `None` if no command may run.
     pub command_variables: Option<BTreeMap<String, String>>,
     /// The IDs of the existing jobs that the run may replace; `None` for all.
@@ -105,10 +103,10 @@ impl RunRequest {
             findings: Vec::new(),
             criteria: Criteria::default(),
             is_named: true,
-            scenario_jobs: None,
+            own_jobs: Vec::new(),
+            judges_each_job: false,
             inventory: None,
             mistakes: Vec::new(),
-            ignores_jobs: false,
             written_jobs: Vec::new(),
             keeps_jobs: false,
             cluster_fate: ClusterFate::Stays,
@@ -125,26 +123,11 @@ impl RunRequest {
         }
     }
 
-    /// Makes the run fail before its first step, by no fault of the user's jobs.
-    pub fn fail_at_once(&mut self, why: String) {
-        self.scenario_jobs = None;
-        self.findings.clear();
-        self.mistakes = vec![RunFindingKind::Problem.with(why)];
-    }
-
-    /// Completes the verdict of its run with what the user has asked for.
-    pub(super) fn judged(&self, mut report: Report) -> Report {
-        if let Some(scenario_jobs) = &self.scenario_jobs {
-            reporting::keep_doubts_of_this_run(scenario_jobs, &mut report.findings);
-        }
-        report.judge_by(&self.criteria, self.is_named);
-        report
-    }
-
-    pub(super) fn step_inputs(&self) -> Arc<StepInputs> {
+    pub fn step_inputs(&self) -> Arc<StepInputs> {
         Arc::new(StepInputs {
             folder_path: self.folder.as_ref().map(|folder| folder.path().to_owned()),
-            scenario_jobs: self.scenario_jobs.clone(),
+            own_jobs: self.own_jobs.clone(),
+            judges_each_job: self.judges_each_job,
             criteria: self.criteria.clone(),
             has_job_files: self.has_job_files,
             written_jobs: self.written_jobs.clone(),

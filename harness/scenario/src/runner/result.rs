@@ -1,15 +1,13 @@
 //! The result of a run's steps, and what can change it afterwards.
 
-use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::sentence::followed_by;
 use serde::{Deserialize, Serialize};
 
-use crate::job_test::diagnosis::{AfterAccepted, Diagnosis, OTHERS_UNTESTED};
 use crate::report::Verdict;
 use crate::step::StepError;
 
 #[derive(Clone, Serialize, Deserialize)]
-pub(super) enum StepsResult {
+pub enum StepsResult {
     Passed,
     Failed { why: String, timed: bool },
     Inconclusive { why: String },
@@ -106,72 +104,9 @@ impl StepsResult {
             },
         }
     }
-
-    /// Takes into account that jobs have stopped at failures which the user has accepted.
-    pub(super) fn after_accepted(self, rest: AfterAccepted) -> Self {
-        match (self, rest) {
-            (Self::Failed { .. }, AfterAccepted::NothingLeft) => Self::Passed,
-            (Self::Failed { .. }, AfterAccepted::OthersUntested) => Self::Inconclusive {
-                why: OTHERS_UNTESTED.to_owned(),
-            },
-            (result, _) => result,
-        }
-    }
-
-    /// Takes the mistakes in the user's jobs into account. The first one that fails a run becomes its cause.
-    pub(super) fn with_diagnoses(
-        self,
-        all: Vec<Diagnosis>,
-        judges_each: bool,
-        findings: &mut Vec<RunFinding>,
-    ) -> Self {
-        let (mut failures, warnings): (Vec<_>, Vec<_>) =
-            all.into_iter().partition(Diagnosis::fails);
-        let (mut found, mut of_step) = (Vec::new(), None);
-        let result = match self {
-            Self::Passed | Self::Failed { .. } if !failures.is_empty() => {
-                let mut timed = failures.iter().all(|cause| cause.kind.load_can_explain());
-                let mut first = failures.remove(0);
-                if let Self::Failed {
-                    why,
-                    timed: was_timed,
-                } = self
-                {
-                    // The details say more than the step does.
-                    if first.details.is_empty()
-                        && !first.is_certain_cause()
-                        && !judges_each
-                        && why != first.finding.text
-                    {
-                        of_step = Some(RunFindingKind::Problem.with(why));
-                    }
-                    timed &= was_timed;
-                }
-                let why = first.finding.text.clone();
-                first.finding.kind = RunFindingKind::Cause;
-                found.push(first.finding);
-                found.extend(first.details);
-                Self::Failed { why, timed }
-            }
-            result => result,
-        };
-        for failure in failures {
-            let is_first = found
-                .iter()
-                .all(|other| other.jobs().ne(failure.finding.jobs()));
-            found.push(failure.finding);
-            if judges_each && is_first {
-                found.extend(failure.details);
-            }
-        }
-        found.extend(of_step);
-        found.extend(warnings.into_iter().map(|warning| warning.finding));
-        findings.splice(0..0, found);
-        result
-    }
 }
 
 /// Says what happened, and in a second sentence what was wrong with this machine.
-pub(super) fn with_possible_cause(what: &str, problem: &str) -> String {
+pub fn with_possible_cause(what: &str, problem: &str) -> String {
     followed_by(what, &format!("{problem}, which may be the cause"))
 }

@@ -1,12 +1,31 @@
-//! What soak tests, the scheduler's rules and `job test` add around the steps of a run.
+//! What soak tests, the scheduler's rules and a watcher add around the steps of a run.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::job_test::diagnosis::FailureWatcher;
+use async_trait::async_trait;
+
 use crate::report::{Report, StepReport, Verdict};
 use crate::soak::{SchedulerSoakRun, TimeLimit};
 use crate::step::{Step, StepContext, StepError, StepPosition};
+
+/// Looks at the cluster during a run, for the caller that will judge it.
+#[async_trait]
+pub trait StepWatcher: Send + Sync {
+    /// Is called before the first step.
+    async fn start(&mut self, context: &StepContext<'_>);
+
+    /// Runs a step with [`Step::play`]. It may end the step's wait when the result is certain.
+    async fn play(
+        &mut self,
+        context: &StepContext<'_>,
+        step: &Step,
+        position: StepPosition,
+    ) -> Result<String, StepError>;
+
+    /// Is called when the faults are healed, and the jobs are still there. `failed` is the step that has ended the run.
+    async fn stop(&mut self, context: &StepContext<'_>, failed: Option<&Step>);
+}
 
 /// What follows if a step has not passed.
 pub(super) enum AfterFailure {
@@ -22,7 +41,7 @@ pub(super) enum AfterFailure {
 pub(super) struct Supervisor<'a> {
     time_limit: Option<TimeLimit<'a>>,
     scheduler_soak: Option<SchedulerSoakRun>,
-    failure_watcher: &'a mut FailureWatcher,
+    watcher: &'a mut dyn StepWatcher,
     /// The numbers of the steps that have disturbed the cluster. Any of them may have caused a violation.
     faults: Vec<usize>,
     /// The numbers of the steps that refer to each job.
@@ -35,13 +54,13 @@ impl<'a> Supervisor<'a> {
         steps: &'a [Step],
         until: Option<Duration>,
         context: &StepContext<'_>,
-        failure_watcher: &'a mut FailureWatcher,
+        watcher: &'a mut dyn StepWatcher,
         report: &mut Report,
     ) -> Self {
         Self {
             time_limit: until.map(|until| TimeLimit::new(steps, until)),
             scheduler_soak: SchedulerSoakRun::start(steps, context, report),
-            failure_watcher,
+            watcher,
             faults: Vec::new(),
             actions: BTreeMap::new(),
         }
@@ -61,14 +80,14 @@ impl<'a> Supervisor<'a> {
         }
     }
 
-    /// Runs a step, and ends its wait if the user's jobs cannot become healthy.
+    /// Runs a step, whose wait the watcher may end.
     pub(super) async fn play(
         &mut self,
         context: &StepContext<'_>,
         step: &Step,
         position: StepPosition,
     ) -> Result<String, StepError> {
-        self.failure_watcher.play(step, context, position).await
+        self.watcher.play(context, step, position).await
     }
 
     /// Takes note of a step that has ended. Returns what follows if it has not passed.

@@ -230,7 +230,8 @@ mod tests {
     use crate::fake::{Defects, FakeTarget};
     use crate::fault::Fault;
     use crate::pick::AgentSelector;
-    use crate::runner::{RunRequest, run};
+    use crate::runner::RunRequest;
+    use crate::runner::tests::run_plain;
     use crate::scenario::Scenario;
     use crate::step::{Hold, Inject, Step, Submit};
 
@@ -266,7 +267,7 @@ mod tests {
         };
         let scenario = scenario.then(hold);
         tokio::select! {
-            report = run(&scenario, target, request) => panic!("{report:?}"),
+            report = run_plain(&scenario, target, request) => panic!("{report:?}"),
             _ = reached => {}
         }
     }
@@ -320,13 +321,13 @@ mod tests {
         let mut target = FakeTarget::start(Duration::from_millis(50), Defects::default()).await;
         target.journal = Some(path.clone());
         let scenario = Scenario::new("test", "").then(inject(Fault::Pause, 2));
-        let _report = run(&scenario, &target, RunRequest::with_seed(1)).await;
+        let _report = run_plain(&scenario, &target, RunRequest::with_seed(1)).await;
         assert_eq!(std::fs::read_to_string(&path).unwrap(), "");
         // If the journal cannot be written, nothing is changed.
         std::fs::remove_file(&path).unwrap();
         std::fs::create_dir(&path).unwrap();
         let before = target.calls().len();
-        let report = run(&scenario, &target, RunRequest::with_seed(1)).await;
+        let report = run_plain(&scenario, &target, RunRequest::with_seed(1)).await;
         let reason = report.reason.unwrap_or_default();
         assert!(reason.contains("cannot open the heal journal"), "{reason}");
         assert_eq!(target.calls().len(), before);

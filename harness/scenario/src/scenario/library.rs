@@ -116,12 +116,9 @@ pub const APP_SCENARIOS: [&str; 8] = [
 /// Without the user's jobs, they show nothing that the others do not.
 const APP_SCRIPTS: &[(&str, &str)] = embedded!["scenarios/app", ".scenario.hcl": "job-start", "job-stop", "job-restart", "job-template",];
 
-pub(super) fn is_built_in_name(name: &str) -> bool {
-    SCRIPTS
-        .iter()
-        .chain(APP_SCRIPTS)
-        .chain(CHANCE_SCRIPTS)
-        .any(|(known, _)| *known == name)
+pub(super) fn built_in_script(name: &str) -> Option<ScenarioSource> {
+    let mut all = SCRIPTS.iter().chain(APP_SCRIPTS).chain(CHANCE_SCRIPTS);
+    as_scripts(&[*all.find(|(known, _)| *known == name)?]).pop()
 }
 
 /// The name that selects the scripts for known bugs of Nomad.

@@ -143,8 +143,15 @@ impl Scenario {
         }
     }
 
-    pub(crate) fn has_built_in_name(&self) -> bool {
-        library::is_built_in_name(&self.name)
+    /// Returns whether it has the name and the steps of a built-in scenario.
+    pub fn has_built_in_steps(&self) -> bool {
+        let script = library::built_in_script(&self.name);
+        let built_in = script.and_then(|script| script.read(&[].into()).ok());
+        built_in.is_some_and(|built_in| built_in.steps == self.steps)
+    }
+
+    pub fn has_built_in_name(&self) -> bool {
+        library::built_in_script(&self.name).is_some()
     }
 
     /// Returns a note if the scenario needs fewer agents than usual, and has got more.

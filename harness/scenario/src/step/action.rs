@@ -99,7 +99,7 @@ impl Step {
     }
 
     /// Returns the IDs of the jobs that the step itself refers to, also by its choice of agents.
-    pub(crate) fn jobs(&self) -> Vec<String> {
+    pub fn jobs(&self) -> Vec<String> {
         let mut jobs = Vec::new();
         if let Some(agents) = self.agents() {
             jobs.extend(agents.job().map(str::to_owned));

@@ -229,7 +229,7 @@ impl ActiveFaults {
     }
 
     /// Returns all agents that had a fault at any time.
-    pub(crate) fn ever_touched(&self) -> BTreeSet<AgentName> {
+    pub fn ever_touched(&self) -> BTreeSet<AgentName> {
         lock(&self.ever_affected).clone()
     }
 

@@ -126,7 +126,7 @@ impl Action for WatchRollout {
     async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
         let Self { job, prefix } = self;
         let what = Workload::Rollout { job: job.clone() };
-        let mut own_jobs = context.inputs.own_jobs();
+        let mut own_jobs = context.inputs.own_jobs.iter();
         let is_changed = own_jobs.any(|own| own.id == *job && own.old_version.is_some());
         let running =
             RunningWorkload::start(&what, workload_context(context), |context, not_ready| {
@@ -154,7 +154,11 @@ fn workload_context(scene: &StepContext<'_>) -> WorkloadContext {
     context.ledger = scene.ledger.clone();
     context.losses = scene.losses.clone();
     context.criteria = scene.inputs.criteria.clone();
-    context.stops_old_version = scene.inputs.own_jobs().any(|job| job.old_version.is_some());
+    context.stops_old_version = scene
+        .inputs
+        .own_jobs
+        .iter()
+        .any(|job| job.old_version.is_some());
     context
 }
 

@@ -96,7 +96,7 @@ pub struct Check {
 }
 
 impl Check {
-    pub(crate) fn in_phase(command: &str, phase: CheckPhase) -> Self {
+    pub fn in_phase(command: &str, phase: CheckPhase) -> Self {
         Self {
             command: command.to_owned(),
             phase: Some(phase),

@@ -49,9 +49,9 @@ pub struct StepContext<'t> {
     /// The active faults.
     pub ledger: ActiveFaults,
     /// The user's application, and what commands get.
-    pub(crate) inputs: Arc<StepInputs>,
+    pub inputs: Arc<StepInputs>,
     /// The requests to the user's services that have failed.
-    pub(crate) losses: LoadResults,
+    pub losses: LoadResults,
     pub(crate) load: LoadHistory,
     /// Whether the scenario's own steps give empty servers a token.
     pub(crate) bootstraps_itself: bool,
@@ -166,7 +166,7 @@ impl<'t> StepContext<'t> {
     }
 
     /// Creates the state for work outside of a run, whose events nobody reads.
-    pub(crate) fn without_run(target: &'t dyn Target) -> Self {
+    pub fn without_run(target: &'t dyn Target) -> Self {
         Self::new(
             target,
             TimelineRecorder::new(None),
@@ -336,7 +336,7 @@ impl<'t> StepContext<'t> {
         lock(&self.violations)
     }
 
-    pub(crate) fn failed_in_loop(&self) -> Option<super::Step> {
+    pub fn failed_in_loop(&self) -> Option<super::Step> {
         self.lock().failed_in_loop.clone()
     }
 
@@ -472,7 +472,7 @@ impl<'t> StepContext<'t> {
     }
 
     /// Returns a time limit, adapted to the speed of the agents.
-    pub(crate) fn allowed(&self, limit: Duration) -> Duration {
+    pub fn allowed(&self, limit: Duration) -> Duration {
         self.target.engine().slowness.allowed(limit)
     }
 
@@ -518,7 +518,7 @@ impl<'t> StepContext<'t> {
 
     /// Returns whether the run has a job with containers. The user's jobs may be left from the run before.
     pub(crate) fn has_containers(&self) -> bool {
-        let mut own = self.inputs.own_jobs();
+        let mut own = self.inputs.own_jobs.iter();
         self.lock().has_containers
             || own.any(|own| rehearse_job::adapt::has_containers(&own.first.job))
     }
@@ -547,7 +547,9 @@ impl<'t> StepContext<'t> {
     }
 
     pub(super) fn add_workload(&self, job: Option<&str>, running: RunningWorkload) {
-        let job = job.filter(|_| self.judges_each_job()).map(str::to_owned);
+        let job = job
+            .filter(|_| self.inputs.judges_each_job)
+            .map(str::to_owned);
         self.lock()
             .background
             .push((self.region.clone(), job, running));

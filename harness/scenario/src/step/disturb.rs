@@ -26,12 +26,12 @@ const RESTARTS_MAX: u64 = 3;
 
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Disturbance {
-    pub(crate) job: String,
+    pub job: String,
     /// The groups whose tasks are restarted.
-    pub(crate) groups: Vec<String>,
-    pub(crate) templates: Vec<TemplateChange>,
+    pub groups: Vec<String>,
+    pub templates: Vec<TemplateChange>,
     #[serde(with = "super::seconds")]
-    pub(crate) within: Duration,
+    pub within: Duration,
 }
 
 impl Action for Disturbance {

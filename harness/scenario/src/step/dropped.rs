@@ -10,24 +10,17 @@ use super::{Step, StepContext, StepError};
 const INTERVAL: Duration = Duration::from_millis(200);
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct DroppedJob {
-    pub(crate) why: String,
+pub struct DroppedJob {
+    pub why: String,
     /// Whether a busy machine can explain it.
-    pub(crate) timed: bool,
+    pub timed: bool,
     /// Whether a step has waited for it in vain. Otherwise, a workload has failed.
-    pub(crate) has_waited: bool,
+    pub has_waited: bool,
 }
 
 impl StepContext<'_> {
-    pub(crate) fn judges_each_job(&self) -> bool {
-        self.inputs
-            .scenario_jobs
-            .iter()
-            .any(|all| all.judges_each())
-    }
-
     /// Keeps the first reason for each job.
-    pub(crate) fn drop_job(&self, job: &str, why: &str, timed: bool, has_waited: bool) {
+    pub fn drop_job(&self, job: &str, why: &str, timed: bool, has_waited: bool) {
         let dropped = DroppedJob {
             why: why.to_owned(),
             timed,
@@ -36,7 +29,7 @@ impl StepContext<'_> {
         self.lock().dropped.entry(job.to_owned()).or_insert(dropped);
     }
 
-    pub(crate) fn dropped_jobs(&self) -> std::collections::BTreeMap<String, DroppedJob> {
+    pub fn dropped_jobs(&self) -> std::collections::BTreeMap<String, DroppedJob> {
         self.lock().dropped.clone()
     }
 
@@ -67,20 +60,20 @@ impl StepContext<'_> {
 
     /// Returns the job that drops out if a step fails.
     pub(super) fn job_of(&self, step: &Step) -> Option<String> {
-        if !self.judges_each_job() || step.disturbs() {
+        if !self.inputs.judges_each_job || step.disturbs() {
             return None;
         }
         step.jobs().pop()
     }
 
     /// Returns whether the failure of a step says nothing about the jobs that have not dropped out.
-    pub(crate) fn spares_other_jobs(&self, step: &Step) -> bool {
+    pub fn spares_other_jobs(&self, step: &Step) -> bool {
         match step {
             Step::Parallel(parallel) => parallel
                 .steps
                 .iter()
                 .all(|step| self.spares_other_jobs(step)),
-            Step::StopAll(_) => self.judges_each_job() && !self.lock().has_common_breach,
+            Step::StopAll(_) => self.inputs.judges_each_job && !self.lock().has_common_breach,
             _ => self.job_of(step).is_some(),
         }
     }

@@ -95,7 +95,7 @@ impl From<JournalError> for StepError {
 
 impl StepFailureKind {
     /// Returns the failure of a step.
-    pub(crate) fn error(self, why: String) -> StepError {
+    pub fn error(self, why: String) -> StepError {
         let timed = self.load_can_explain();
         StepError::Failed { why, timed }
     }

@@ -103,7 +103,7 @@ fn build(statement: ParsedStepBlock) -> Step {
 }
 
 impl Expect {
-    pub(crate) fn new(that: Condition, when: When, time: Duration) -> Self {
+    pub fn new(that: Condition, when: When, time: Duration) -> Self {
         Self {
             that,
             when,
@@ -113,7 +113,7 @@ impl Expect {
     }
 
     /// Returns whether it ends as soon as its probe is true.
-    pub(crate) fn waits(&self) -> bool {
+    pub fn waits(&self) -> bool {
         matches!(self.when, When::Eventually | When::Within)
     }
 

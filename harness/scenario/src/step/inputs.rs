@@ -10,14 +10,14 @@ use rehearse_nomad::accept::Criteria;
 use rehearse_nomad::twin::OriginalCluster;
 
 use crate::guard::LiveRunGuard;
-use crate::job_test::ScenarioJobs;
 
 /// The part of a `RunRequest` that steps read. The fields are documented there.
 #[derive(Default)]
-pub(crate) struct StepInputs {
+pub struct StepInputs {
     /// Where steps save files.
     pub(crate) folder_path: Option<PathBuf>,
-    pub(crate) scenario_jobs: Option<ScenarioJobs>,
+    pub own_jobs: Vec<ScenarioJob>,
+    pub(crate) judges_each_job: bool,
     pub(crate) criteria: Criteria,
     pub(crate) has_job_files: bool,
     pub(crate) written_jobs: Vec<serde_json::Value>,
@@ -34,14 +34,9 @@ pub(crate) struct StepInputs {
 }
 
 impl StepInputs {
-    /// Returns the user's jobs, if the scenario runs them.
-    pub(crate) fn own_jobs(&self) -> impl Iterator<Item = &ScenarioJob> {
-        self.scenario_jobs.iter().flat_map(|all| &all.jobs)
-    }
-
     /// Returns how often each of the user's jobs may be looked at, so that many of them do not keep the machine busy.
-    pub(crate) fn pause_between_looks(&self) -> Duration {
-        let jobs = self.own_jobs();
+    pub fn pause_between_looks(&self) -> Duration {
+        let jobs = self.own_jobs.iter();
         jobs.take(25).map(|_| Duration::from_millis(80)).sum()
     }
 }

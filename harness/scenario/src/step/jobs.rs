@@ -55,18 +55,18 @@ pub(crate) enum JobLifetime {
 
 impl StepContext<'_> {
     /// Returns the jobs that the run registered.
-    pub(crate) fn run_jobs(&self) -> Vec<JobToRemove> {
+    pub fn run_jobs(&self) -> Vec<JobToRemove> {
         self.lock().jobs.clone()
     }
 
-    pub(crate) fn name_of(&self, job: &JobToRemove) -> JobName {
+    pub fn name_of(&self, job: &JobToRemove) -> JobName {
         JobName::new(job.namespace.as_ref().unwrap_or(&self.home), &job.id)
     }
 
     /// Returns the jobs that the run registered, and the user's, which an earlier run may have started.
     pub(crate) fn names_of_jobs(&self) -> BTreeSet<JobName> {
         let mut names = BTreeSet::from_iter(self.run_jobs().iter().map(|job| self.name_of(job)));
-        let own = self.inputs.own_jobs();
+        let own = self.inputs.own_jobs.iter();
         names.extend(own.map(|job| JobName::new(&self.home, &job.id)));
         names
     }
@@ -77,7 +77,7 @@ impl StepContext<'_> {
     }
 
     /// Returns a copy for a job's namespace.
-    pub(crate) fn in_namespace(&self, namespace: &str) -> Self {
+    pub fn in_namespace(&self, namespace: &str) -> Self {
         let mut context = self.clone();
         context.agents = self.agents.in_namespace(namespace);
         context

@@ -39,7 +39,7 @@ mod heal;
 mod heartbeats;
 mod hold;
 mod inject;
-pub(crate) mod inputs;
+pub mod inputs;
 mod jobs;
 pub mod journal;
 mod json_path;
@@ -98,8 +98,8 @@ pub use check::{Check, CheckPhase};
 pub use cluster::ExactCluster;
 pub use context::{Cut, StepContext};
 pub use dispatch::Dispatch;
-pub(crate) use disturb::Disturbance;
-pub(crate) use dropped::DroppedJob;
+pub use disturb::Disturbance;
+pub use dropped::DroppedJob;
 pub use error::StepError;
 pub use expect::{Expect, When};
 pub use for_each::ForEach;
@@ -125,10 +125,10 @@ pub(crate) use region::measure_in;
 pub use restart::Restart;
 pub(crate) use saved::placeholder;
 pub use secret::Secret;
-pub(crate) use stop_allocations::StopAllocations;
+pub use stop_allocations::StopAllocations;
 pub use submit::{Register, Submit};
 pub use syntax::{ArgumentDependency, BlockLabel, BlockLabelKind, ParsedStepBlock, StepSyntax};
-pub(crate) use unplaced::UnplacedGroup;
+pub use unplaced::UnplacedGroup;
 pub use upgrade::Upgrade;
 
 // In the reference, the steps of a topic have this order.
@@ -207,7 +207,7 @@ steps! {
 }
 
 /// Returns the steps in their order, including those inside others.
-pub(crate) fn all_steps(steps: &[Step]) -> Box<dyn Iterator<Item = &Step> + '_> {
+pub fn all_steps(steps: &[Step]) -> Box<dyn Iterator<Item = &Step> + '_> {
     Box::new(
         steps
             .iter()

@@ -20,10 +20,10 @@ const INTERVAL: Duration = Duration::from_millis(100);
 /// The step that stops one allocation of each of a job's groups, and judges the `poststop` tasks that then run.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct StopAllocations {
-    pub(crate) job: String,
-    pub(crate) groups: Vec<String>,
+    pub job: String,
+    pub groups: Vec<String>,
     #[serde(with = "super::seconds")]
-    pub(crate) within: Duration,
+    pub within: Duration,
 }
 
 impl Action for StopAllocations {

@@ -176,7 +176,7 @@ pub(super) async fn register(
 /// Returns the file of one of the user's jobs. A live cluster does not get the values of its variables, which others could
 /// read there.
 fn submission_of(context: &StepContext<'_>, id: &str, job: &Value) -> Value {
-    let Some(own) = context.inputs.own_jobs().find(|own| own.id == id) else {
+    let Some(own) = context.inputs.own_jobs.iter().find(|own| own.id == id) else {
         return Value::Null;
     };
     let next = own.next.as_ref().filter(|_| own.first.job != *job);

@@ -31,7 +31,7 @@ macro_rules! steps {
 
         impl Step {
             /// Returns whether the step itself disturbs the cluster.
-            pub(crate) fn disturbs(&self) -> bool {
+            pub fn disturbs(&self) -> bool {
                 match self {
                     $(Self::$name(_) => <$action>::DISTURBS,)+
                 }

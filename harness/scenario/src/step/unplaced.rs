@@ -13,14 +13,14 @@ use crate::probe::own_services::why_blocked;
 
 /// A group that has lacked instances.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct UnplacedGroup {
-    pub(crate) job: String,
-    pub(crate) group: String,
-    pub(crate) missing: usize,
+pub struct UnplacedGroup {
+    pub job: String,
+    pub group: String,
+    pub missing: usize,
     /// The clients that had a fault.
-    pub(crate) without: Vec<String>,
+    pub without: Vec<String>,
     /// The scheduler's metrics of its last attempt.
-    pub(crate) why: Value,
+    pub why: Value,
 }
 
 impl StepContext<'_> {
@@ -33,7 +33,7 @@ impl StepContext<'_> {
         }
 
         let dropped = self.dropped_jobs();
-        for job in self.inputs.own_jobs() {
+        for job in self.inputs.own_jobs.iter() {
             if job.kind != JobKind::Service || dropped.contains_key(&job.id) {
                 continue;
             }
@@ -68,7 +68,7 @@ impl StepContext<'_> {
         }
     }
 
-    pub(crate) fn unplaced_groups(&self) -> Vec<UnplacedGroup> {
+    pub fn unplaced_groups(&self) -> Vec<UnplacedGroup> {
         self.lock().unplaced.values().cloned().collect()
     }
 }

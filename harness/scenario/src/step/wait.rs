@@ -24,7 +24,7 @@ impl StepContext<'_> {
     }
 
     /// Returns the time to add to patience, for the load since `start`.
-    pub(crate) fn extra_time(&self, patience: Duration, start: Instant) -> Duration {
+    pub fn extra_time(&self, patience: Duration, start: Instant) -> Duration {
         let load = self.load_of_cluster();
         load.map_or(Duration::ZERO, |load| load.extra_time(patience, start))
     }
@@ -109,7 +109,7 @@ impl StepContext<'_> {
 
     /// Where each job gets its own verdict, one job's state says nothing about the others.
     pub(crate) fn has_stayed_wrong(&self) -> bool {
-        self.lock().has_stayed_wrong && !self.judges_each_job()
+        self.lock().has_stayed_wrong && !self.inputs.judges_each_job
     }
 
     /// Runs a part of a step, unless or until the run must end.

@@ -89,7 +89,7 @@ pub(super) const WORD: Keyword<Workload> = Keyword {
 };
 
 /// Returns the names of this workload's measurements.
-pub(crate) fn measure_names() -> impl Iterator<Item = &'static str> {
+pub fn measure_names() -> impl Iterator<Item = &'static str> {
     WORD.takes.iter().map(|number| number.name)
 }
 
@@ -114,7 +114,7 @@ pub(crate) fn request_of(args: &KeywordArguments) -> Option<HttpCheck> {
 /// Which requests may fail.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum AllowedRequestLoss {
+pub enum AllowedRequestLoss {
     Nothing,
     /// Any, as long as some instance answers all the time. Nomad needs time to notice that a client is lost.
     NoGap,
@@ -122,12 +122,12 @@ pub(crate) enum AllowedRequestLoss {
 }
 
 impl AllowedRequestLoss {
-    pub(crate) fn of(tolerant: bool) -> Self {
+    pub fn of(tolerant: bool) -> Self {
         if tolerant { Self::Any } else { Self::Nothing }
     }
 
     /// Returns what the user must accept if requests have failed with these errors, and that was too much.
-    pub(crate) fn concern<'e>(
+    pub fn concern<'e>(
         self,
         mut errors: impl Iterator<Item = &'e HttpProbeFailure>,
     ) -> ConcernKind {
@@ -146,24 +146,24 @@ impl AllowedRequestLoss {
 /// A workload that sends requests to a job at a fixed rate.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct HttpLoad {
-    pub(crate) job: String,
+    pub job: String,
     /// The label of the port.
     pub(super) port: String,
     /// Requests per second.
-    pub(crate) rate: u32,
-    pub(crate) question: PortCheck,
-    pub(crate) loss: AllowedRequestLoss,
+    pub rate: u32,
+    pub question: PortCheck,
+    pub loss: AllowedRequestLoss,
     /// Whether the run stops the only instance. No request is then due until there is another one.
     #[serde(skip)]
-    pub(crate) may_lack_instance: bool,
+    pub may_lack_instance: bool,
     /// The service, if it is one of the user's.
     pub(super) endpoint: Option<ServiceEndpoint>,
     /// Whether it only repeats the service's health check.
-    pub(crate) is_check: bool,
+    pub is_check: bool,
     /// The beginning of the names of its measurements.
     pub(super) prefix: String,
     /// What the instances of the job's next version get, if the user has given one.
-    pub(crate) next: Option<Box<Self>>,
+    pub next: Option<Box<Self>>,
     /// The name by which a test has asked for the service. It is looked up in each version of the job.
     #[serde(skip)]
     pub(super) route: Option<String>,
@@ -187,7 +187,7 @@ impl HttpLoad {
     }
 
     /// Without a question, it asks the service's health check.
-    pub(crate) fn of_user(
+    pub fn of_user(
         endpoint: &ServiceEndpoint,
         question: Option<PortCheck>,
         prefix: String,

@@ -71,39 +71,39 @@ impl Attempt {
 
 /// A request that has failed.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct FailedRequest {
-    pub(crate) sent_ms: f64,
-    pub(crate) ended_ms: f64,
+pub struct FailedRequest {
+    pub sent_ms: f64,
+    pub ended_ms: f64,
     /// The allocation that got it, and what went wrong; `None` if there was no instance.
-    pub(crate) answer: Option<(String, HttpProbeFailure)>,
+    pub answer: Option<(String, HttpProbeFailure)>,
 }
 
 impl FailedRequest {
-    pub(crate) fn error(&self) -> Option<&HttpProbeFailure> {
+    pub fn error(&self) -> Option<&HttpProbeFailure> {
         self.answer.as_ref().map(|(_, error)| error)
     }
 }
 
 /// The failed requests of a load on a service of the user.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct ServiceLoadResult {
-    pub(crate) to: ServiceEndpoint,
-    pub(crate) began_ms: f64,
-    pub(crate) is_check: bool,
-    pub(crate) loss: AllowedRequestLoss,
+pub struct ServiceLoadResult {
+    pub to: ServiceEndpoint,
+    pub began_ms: f64,
+    pub is_check: bool,
+    pub loss: AllowedRequestLoss,
     /// Is set if more have failed than the scenario allows.
-    pub(crate) breach: Option<Breach>,
-    pub(crate) failures: Vec<FailedRequest>,
+    pub breach: Option<Breach>,
+    pub failures: Vec<FailedRequest>,
     /// The longest time without an answer.
     #[serde(default)]
-    pub(crate) gap_ms: f64,
+    pub gap_ms: f64,
     /// When each allocation first passed its check.
-    pub(crate) ready_ms: BTreeMap<String, f64>,
+    pub ready_ms: BTreeMap<String, f64>,
 }
 
 /// Collects what the loads of a run have sent. Clones share it.
 #[derive(Clone, Default)]
-pub(crate) struct LoadResults {
+pub struct LoadResults {
     services: Arc<Mutex<Vec<ServiceLoadResult>>>,
     /// About the loads of the script.
     findings: Arc<Mutex<Vec<RunFinding>>>,
@@ -112,7 +112,7 @@ pub(crate) struct LoadResults {
 }
 
 impl LoadResults {
-    pub(crate) fn take(&self) -> Vec<ServiceLoadResult> {
+    pub fn take(&self) -> Vec<ServiceLoadResult> {
         std::mem::take(&mut lock(&self.services))
     }
 

@@ -4,10 +4,10 @@
 
 mod instances;
 mod leader_watch;
-pub(crate) mod load;
+pub mod load;
 mod load_result;
-pub(crate) mod rollout;
-mod route;
+pub mod rollout;
+pub mod route;
 mod stop_window;
 mod term_watch;
 mod writer;
@@ -37,9 +37,9 @@ use crate::grammar::Keyword;
 use crate::step::ActiveFaults;
 
 pub use load::HttpLoad;
-pub(crate) use load_result::{FailedRequest, LoadResults, ServiceLoadResult};
+pub use load_result::{FailedRequest, LoadResults, ServiceLoadResult};
 pub use route::load_balancer;
-pub(crate) use route::{RequestOrigin, route};
+pub use route::{RequestOrigin, route};
 pub(crate) use stop_window::PROXY_DELAY;
 pub(crate) use writer::JOB_PREFIX as WRITER_JOB_PREFIX;
 
@@ -340,7 +340,7 @@ impl RunningWorkload {
     }
 
     /// Stops the workload, waits for it and returns its result.
-    pub(crate) async fn stop(self) -> WorkloadOutcome {
+    pub async fn stop(self) -> WorkloadOutcome {
         self.stop_because(StopReason::AsPlanned).await
     }
 
@@ -369,7 +369,7 @@ impl Drop for RunningWorkload {
 
 impl StepFailureKind {
     /// Returns the failure of a workload.
-    pub(crate) fn breach(self, what: String) -> Breach {
+    pub fn breach(self, what: String) -> Breach {
         let timed = self.load_can_explain();
         Breach { what, timed }
     }

@@ -17,8 +17,8 @@ use super::{Breach, StopReason, Workload, WorkloadContext, WorkloadOutcome};
 use crate::failure_kind::StepFailureKind;
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword, MeasurementDefinition};
 
-pub(crate) const HEALTHY_LEAST: &str = "healthy_least";
-pub(crate) const REPLACING_MOST: &str = "replacing_most";
+pub const HEALTHY_LEAST: &str = "healthy_least";
+pub const REPLACING_MOST: &str = "replacing_most";
 
 /// The syntax in scripts.
 pub(super) const WORD: Keyword<Workload> = Keyword {

@@ -18,7 +18,7 @@ use crate::step::StepContext;
 const RATE: u32 = 50;
 
 /// Where the requests for a service come from: this program makes them, or passes them on.
-pub(crate) enum RequestOrigin {
+pub enum RequestOrigin {
     /// They are made here, for this path.
     Get(String),
     /// They arrive at this port, and are passed on.
@@ -37,7 +37,7 @@ pub async fn load_balancer(
 }
 
 /// Sends requests to the service or port with this name, in all versions of a job. Returns when it knows the instances.
-pub(crate) async fn route(
+pub async fn route(
     scene: &StepContext<'_>,
     job: &JobName,
     name: &str,

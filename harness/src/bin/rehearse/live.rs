@@ -254,7 +254,7 @@ impl Listing {
 
     /// Adds the only fault of `lever`.
     pub fn add_lever(&mut self, plan: &PlannedRun) {
-        self.add("would", std::slice::from_ref(&plan.scenario.name));
+        self.add("would", std::slice::from_ref(&plan.run.scenario.name));
         self.add_effects(plan);
         self.json["effects"] = json!(plan.effects);
         self.add("note", &plan.notes());
@@ -279,7 +279,7 @@ impl Listing {
         notes.dedup();
         self.lines
             .extend(notes.iter().map(|note| format!("note     {note}")));
-        let scenarios = plans.iter().map(|plan| json!({ "name": plan.scenario.name, "skipped": plan.why_skipped(), "effects": plan.effects, "notes": plan.notes() }));
+        let scenarios = plans.iter().map(|plan| json!({ "name": plan.run.scenario.name, "skipped": plan.why_skipped(), "effects": plan.effects, "notes": plan.notes() }));
         self.json["scenarios"] = scenarios.collect();
     }
 
@@ -318,7 +318,7 @@ fn skips(plans: &[PlannedRun]) -> Vec<String> {
         [plan] => description(plan),
         _ => format!(
             "skip {}: {why}",
-            rehearse_plan::lists::quoted(plans.iter().map(|plan| &plan.scenario.name))
+            rehearse_plan::lists::quoted(plans.iter().map(|plan| &plan.run.scenario.name))
         ),
     });
     lines.collect()
@@ -326,8 +326,8 @@ fn skips(plans: &[PlannedRun]) -> Vec<String> {
 
 /// Returns a line about what a scenario would do.
 fn description(plan: &PlannedRun) -> String {
-    let name = &plan.scenario.name;
-    let faults = Vec::from_iter(plan.scenario.needs().iter().map(|need| need.word()));
+    let name = &plan.run.scenario.name;
+    let faults = Vec::from_iter(plan.run.scenario.needs().iter().map(|need| need.word()));
     match plan.why_skipped() {
         Some(why) => format!("skip `{name}`: {why}"),
         None if faults.is_empty() => format!("run `{name}` (only through Nomad's API)"),

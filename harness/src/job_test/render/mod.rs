@@ -9,11 +9,11 @@ use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 
 use rehearse_hcl::encoding::read_text;
+use rehearse_job_test::ScenarioJobs;
 use rehearse_jobspec::jobspec::Values;
 use rehearse_nomad::escape;
 use rehearse_plan::job_check::{JobSourceText, is_job_file};
 use rehearse_plan::lists::quoted;
-use rehearse_scenario::job_test::ScenarioJobs;
 
 pub use self::command::RenderCommand;
 use self::outside::RenderedJob;

@@ -5,13 +5,13 @@ mod turns;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use rehearse_job::JobStages;
-use rehearse_scenario::job_test::report::JobOutcomes;
-use rehearse_scenario::job_test::{JobTestMode, ScenarioJobs};
+use rehearse_job_test::report::JobOutcomes;
+use rehearse_job_test::{JobTestMode, RunPurpose, ScenarioJobs};
 use rehearse_scenario::report::Report;
 
 pub(crate) use self::turns::Turn;
 use self::turns::Workers;
-use super::{JobsUnderTest, RunPurpose};
+use super::JobsUnderTest;
 use crate::runs::{Reporter, ScenarioRun, passed};
 
 /// The runs that have not begun, with their numbers.
@@ -136,7 +136,7 @@ impl RunQueue {
         report: &Report,
     ) {
         self.record_old_stages(report);
-        let jobs = report.old_versions_to_replace().into_iter();
+        let jobs = rehearse_diagnosis::old_versions_to_replace(report).into_iter();
         self.rolled_out(&run).extend(jobs.map(str::to_owned));
         self.put_back(number, run);
     }

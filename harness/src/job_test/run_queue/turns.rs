@@ -6,10 +6,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use rehearse_job_test::RunPurpose;
 use tokio::sync::Notify;
 use tokio::sync::futures::OwnedNotified;
 
-use super::{RunPurpose, RunQueue};
+use super::RunQueue;
 use crate::runs::ScenarioRun;
 
 /// What a worker does next.

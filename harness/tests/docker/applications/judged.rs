@@ -3,10 +3,11 @@
 use rand::SeedableRng as _;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
+use rehearse_diagnosis::WatchedRecording;
 use rehearse_nomad::accept::{Acceptance, ConcernKind, Criteria};
 use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject, to_notes};
 use rehearse_scenario::report::Verdict;
-use rehearse_scenario::runner::{HostProblems, RunRecording};
+use rehearse_scenario::runner::HostProblems;
 use serde_json::{Value, json};
 
 use super::mistakes::{CASES, Case, Expected, Found, LIVE};
@@ -98,8 +99,8 @@ pub(super) fn findings(
     recording: &Value,
     load: HostProblems,
 ) -> (Verdict, Option<String>, Vec<RunFinding>) {
-    let mut recording: RunRecording = serde_json::from_value(recording.clone()).unwrap();
-    recording.load = load;
+    let mut recording: WatchedRecording = serde_json::from_value(recording.clone()).unwrap();
+    recording.run.load = load;
     let mut findings = Vec::new();
     let (verdict, reason) = recording.judge(&Criteria::default(), &mut findings);
     (verdict, reason, findings)
@@ -361,8 +362,8 @@ fn a_failure_is_accepted_by_its_own_entries_and_by_no_others() {
         let value = recordings::read(&file(case));
         let (verdict, _, found) = findings(&value, HostProblems::calm());
         let own = Vec::from_iter(found.iter().filter_map(Acceptance::of));
-        let mut recording: RunRecording = serde_json::from_value(value.clone()).unwrap();
-        recording.load = HostProblems::calm();
+        let mut recording: WatchedRecording = serde_json::from_value(value.clone()).unwrap();
+        recording.run.load = HostProblems::calm();
         let with = |accepted| {
             let criteria = Criteria {
                 accepted,

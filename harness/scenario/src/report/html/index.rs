@@ -12,11 +12,11 @@ use crate::report::{Report, Verdict, distinct, outages, verdict_counts};
 
 /// The result of `job test`, which the page shows in place of the list of runs.
 pub struct JobTableHtml {
-    pub(crate) title: String,
-    pub(crate) tally: String,
+    pub title: String,
+    pub tally: String,
     /// The colour, the result and its subject.
-    pub(crate) headline: (Verdict, &'static str, String),
-    pub(crate) html: String,
+    pub headline: (Verdict, &'static str, String),
+    pub html: String,
 }
 
 /// Returns a page for several runs, each with the address of its own page if it has one. `verdict` is

@@ -1,11 +1,9 @@
 //! Findings stay data from the request to `result.json`, whatever their texts say.
 
-use rehearse_job::ScenarioJob;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject};
 use serde_json::json;
 
 use super::*;
-use crate::job_test::ScenarioJobs;
 use crate::report::schema::schema_errors;
 use crate::report::{terminal_summary, to_json};
 
@@ -26,7 +24,7 @@ async fn run_knowing(findings: Vec<RunFinding>, secrets: &[&str]) -> Report {
     for secret in secrets {
         request.secrets.add(secret);
     }
-    crate::runner::run(&Scenario::new("findings", ""), &target, request).await
+    run_plain(&Scenario::new("findings", ""), &target, request).await
 }
 
 #[tokio::test]
@@ -83,29 +81,4 @@ async fn a_report_without_findings_is_read_from_its_notes() {
         terminal_summary(&[old], true),
         terminal_summary(&[new], true)
     );
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_diagnosis_sees_the_allocations_that_a_follower_lacks() {
-    let defects = Defects {
-        first_server_is_behind: true,
-        ..Defects::default()
-    };
-    let target = fake(defects).await;
-    let mut context = StepContext::without_run(&target);
-    let job = json!({ "ID": "web", "TaskGroups": [{ "Name": "web", "Count": 3 }] });
-    let server = context.agents.servers().next().unwrap();
-    server.api.register(&job).await.unwrap();
-    let scenario_jobs = ScenarioJobs {
-        jobs: vec![ScenarioJob::new(job, None, &[], 3)],
-        ..ScenarioJobs::default()
-    };
-    let request = RunRequest {
-        scenario_jobs: Some(scenario_jobs),
-        ..RunRequest::default()
-    };
-    context.inputs = request.step_inputs();
-    let failure_watcher = FailureWatcher::start(&context, Duration::ZERO).await;
-    let seen = crate::job_test::diagnosis::observe(&context, failure_watcher, None).await;
-    assert_eq!(seen.allocations.len(), 3);
 }

@@ -42,7 +42,7 @@ async fn run_last(target: &FakeTarget, steps: Vec<Step>, limit: u64) -> Report {
         cluster_fate: ClusterFate::Removed,
         ..request(limit)
     };
-    crate::runner::run(&scenario(steps), target, request).await
+    run_plain(&scenario(steps), target, request).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -155,7 +155,7 @@ async fn a_cluster_whose_leader_was_cut_off_is_not_used_again() {
         (vec![inject(Fault::Kill, 1)], true),
     ] {
         let target = fake(Defects::default()).await;
-        let report = crate::runner::run(&scenario(steps), &target, request(PATIENCE)).await;
+        let report = run_plain(&scenario(steps), &target, request(PATIENCE)).await;
         assert_eq!(report.verdict, Verdict::Passed, "{:?}", report);
         assert_eq!(report.cluster_fit, is_fit, "{:?}", report);
     }

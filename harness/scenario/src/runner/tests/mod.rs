@@ -1,5 +1,6 @@
 //! Tests of the runner and the workloads on a fake cluster.
 
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use rehearse_nomad::finding::RunFindingKind;
@@ -8,6 +9,7 @@ use rehearse_nomad::load::LoadHistory;
 use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_nomad::target::{AgentState, Capability};
 
+use super::machine::LoadMeter;
 use super::*;
 use crate::fake::{Defects, FakeTarget, lock};
 use crate::fault::Fault;
@@ -15,9 +17,9 @@ use crate::files::PAGE;
 use crate::pick::AgentSelector;
 use crate::probe::{Condition, NodesProbe};
 use crate::step::{
-    ApiCallStep, Check, CheckPhase, ClientCertificateChoice, Dispatch, Expect, ForEach, Heal, Hold,
-    Inject, Measure, Parallel, Restart, Start, Step, StopAll, StopOptions, Submit, TokenSent,
-    Upgrade, WaitForHeartbeats, When,
+    ActiveFaults, ApiCallStep, Check, CheckPhase, ClientCertificateChoice, Dispatch, Expect,
+    ForEach, Heal, Hold, Inject, Measure, Parallel, Restart, Start, Step, StepError, StepPosition,
+    StopAll, StopOptions, Submit, TokenSent, Upgrade, WaitForHeartbeats, When,
 };
 use crate::workload::Workload;
 
@@ -116,6 +118,44 @@ async fn fake(defects: Defects) -> FakeTarget {
     FakeTarget::start(OUTAGE, defects).await
 }
 
+struct Unwatched;
+
+#[async_trait::async_trait]
+impl StepWatcher for Unwatched {
+    async fn start(&mut self, _: &StepContext<'_>) {}
+
+    async fn play(
+        &mut self,
+        context: &StepContext<'_>,
+        step: &Step,
+        position: StepPosition,
+    ) -> Result<String, StepError> {
+        step.play(context, position).await
+    }
+
+    async fn stop(&mut self, _: &StepContext<'_>, _: Option<&Step>) {}
+}
+
+/// Goes through the phases of a run, and judges its recording without a diagnosis.
+pub(super) async fn run_plain(
+    scenario: &Scenario,
+    target: &dyn Target,
+    request: RunRequest,
+) -> Report {
+    let phases = async {
+        let mut run = Run::new(scenario, target, request);
+        if let Some(mut started) = run.start().await {
+            let recording = started.play(&mut Unwatched).await;
+            let report = &mut *started.report;
+            (report.verdict, report.reason) =
+                recording.verdict_of(recording.result(), &mut report.findings);
+            started.clean_up(true).await;
+        }
+        run.finish(&[]).await
+    };
+    spent::accounted(Box::pin(phases)).await
+}
+
 /// Runs a scenario as on a calm machine, whatever else this one is doing.
 async fn run(scenario: &Scenario, target: &dyn Target, request: RunRequest) -> Report {
     run_under(HostProblems::calm(), scenario, target, request).await
@@ -129,7 +169,7 @@ async fn run_under(
 ) -> Report {
     request.test.load = Some(load);
     request.test.effect_within = Some(crate::fake::EFFECT_WITHIN);
-    crate::runner::run(scenario, target, request).await
+    run_plain(scenario, target, request).await
 }
 
 async fn run_on(target: &FakeTarget, steps: Vec<Step>) -> Report {
@@ -196,7 +236,7 @@ async fn a_job_that_may_not_be_replaced_is_left_alone() {
         replaceable_jobs: Some(vec!["another".to_owned()]),
         ..RunRequest::default()
     };
-    let report = crate::runner::run(&scenario(vec![submit()]), &target, request).await;
+    let report = run_plain(&scenario(vec![submit()]), &target, request).await;
     assert!(reason(&report).contains("left alone"), "{report:?}");
     assert_eq!(api.job("whoami").await.unwrap(), before);
 }
@@ -223,7 +263,7 @@ async fn no_file_of_a_run_contains_a_secret() {
         "echo OpenSesame42; false",
         CheckPhase::Before,
     ));
-    let _report = crate::runner::run(&scenario(vec![check]), &target, request).await;
+    let _report = run_plain(&scenario(vec![check]), &target, request).await;
     for file in ["result.json", "timeline.json", PAGE, "server-1.log"] {
         let text = std::fs::read_to_string(path.join(file)).unwrap();
         assert!(
@@ -317,11 +357,9 @@ async fn a_slow_disk_only_explains_failures_caused_by_time() {
             obstacle: None,
             has_stayed_wrong: false,
             steps: result,
-            seen: diagnosis::RunObservations::default(),
             load,
         };
-        let (judged, reason) =
-            recording.judge(&rehearse_nomad::accept::Criteria::default(), &mut notes);
+        let (judged, reason) = recording.verdict_of(recording.result(), &mut notes);
         assert_eq!(judged, verdict);
         // A result that stays has the problem in its notes.
         let is_noted = notes.iter().any(|note| note.text.contains("disk was slow"));
@@ -754,7 +792,7 @@ async fn a_request_lost_at_a_stopping_instance_is_lost_until_that_is_accepted() 
         request.test.load = Some(HostProblems::default());
         request.criteria.accepted = accepted;
 
-        let report = crate::runner::run(&scenario, &target, request).await;
+        let report = run_plain(&scenario, &target, request).await;
         assert_eq!(report.verdict, verdict, "{report:?}");
         assert!(measured(&report, "requests_lost") >= 1.0, "{report:?}");
         let notes = report.notes().concat();

@@ -12,8 +12,8 @@ use nomad_harness::job_test::{
 use nomad_harness::runs::ScenarioSelection;
 use rehearse_cluster::local::ClusterRequest;
 use rehearse_hcl::duration;
+use rehearse_job_test::{JobTestMode, ScenarioJobs, UserRequest};
 use rehearse_jobspec::jobspec::Values;
-use rehearse_scenario::job_test::{JobTestMode, ScenarioJobs, UserRequest};
 
 use crate::command_line::effect::CommandInvocation;
 use crate::context::Context;

@@ -15,7 +15,7 @@ pub fn print_scenarios(scenarios: &[Scenario], format: OutputFormat) {
     }
     let mut rows = Vec::new();
     for scenario in scenarios {
-        let takes_jobs = rehearse_scenario::job_test::replace_sample_service(scenario, &[]).is_ok();
+        let takes_jobs = rehearse_job_test::replace_sample_service(scenario, &[]).is_ok();
         rows.push(vec![
             scenario.name.clone(),
             if takes_jobs { "yes" } else { "no" }.to_owned(),

@@ -13,14 +13,14 @@ use nomad_harness::failure::Failure;
 use nomad_harness::host::Printer;
 use nomad_harness::runs::{Reporter, RunsSummary};
 use rehearse_cluster::progress::ProgressReporter;
+use rehearse_job_test::JobTestMode;
+use rehearse_job_test::report::{JobTestTable, annotations};
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::mutex::lock;
 use rehearse_nomad::target::Target;
 use rehearse_nomad::timeline::{TimelineEvent, TimelineEventKind, TimelineListener};
 use rehearse_nomad::width;
 use rehearse_nomad::{causes, escape, finding};
-use rehearse_scenario::job_test::JobTestMode;
-use rehearse_scenario::job_test::report::{JobTestTable, annotations};
 use rehearse_scenario::report::{self, Report, Verdict};
 
 use crate::context::Context;

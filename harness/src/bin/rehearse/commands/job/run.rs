@@ -11,6 +11,7 @@ use nomad_harness::deploy::{
 };
 use nomad_harness::failure::Failure;
 use rehearse_cluster::engine::EngineRequest;
+use rehearse_diagnosis::Explanation;
 use rehearse_hcl::duration;
 use rehearse_job::JobName;
 use rehearse_nomad::client::DEFAULT_NAMESPACE;
@@ -124,7 +125,8 @@ pub async fn run(args: JobRunArgs, context: &Context) -> Result<ExitCode, Failur
         Verdict::Failed
     };
     if verdict != Verdict::Passed
-        && let Some((cause, details)) = candidate.explain(&site, &secrets, began.elapsed()).await
+        && let Some(Explanation { cause, details }) =
+            candidate.explain(&site, &secrets, began.elapsed()).await
     {
         output::line(&cause);
         for line in details {

@@ -17,8 +17,8 @@ use nomad_harness::runs::{
 use rehearse_cluster::engine::EngineRequest;
 use rehearse_cluster::process::RuntimeChoice;
 use rehearse_compare::LastResults;
+use rehearse_job_test::{replace_sample_service, takes_jobs};
 use rehearse_nomad::exit::Exit;
-use rehearse_scenario::job_test::{replace_sample_service, takes_jobs};
 use rehearse_scenario::runner::{RunRequest, UserAgentConfig};
 use rehearse_scenario::scenario::{APP_SCENARIOS, JOB_START, JOB_TEMPLATE, Scenario, built_in};
 
