@@ -9,7 +9,7 @@ project=$PWD
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 
-for feature in simulator terraform live scenario-tests; do
+for feature in simulator terraform live scenarios scenario-tests; do
   cargo clippy --locked --package nomad-harness --no-default-features --features "$feature" -- -D warnings
 done
 
@@ -29,6 +29,9 @@ edition = "2024"
 
 [workspace]
 
+[features]
+scenarios = ["nomad-harness/scenarios"]
+
 [dev-dependencies]
 nomad-harness = { path = '$project/harness', default-features = false }
 tokio = { version = "1", features = ["macros"] }
@@ -36,7 +39,12 @@ tokio = { version = "1", features = ["macros"] }
 [profile.dev]
 debug = false
 TOML
+if cargo tree --prefix none | grep -E '^rehearse-(compare|job-test) '; then
+  echo 'error: a crate without features compiles these' >&2
+  exit 1
+fi
 cargo test --test without_features -- --test-threads 1
+cargo test --features scenarios --test without_features with_scenarios:: -- --test-threads 1
 
 echo 'use nomad_harness::prelude::*; fn main() { Terraform::folder("infra"); }' >tests/boot.rs
 errors=$(cargo test --test boot 2>&1 || true)

@@ -1,4 +1,4 @@
-//! The tests of a crate that turns on no feature of the library. `features.sh` runs them.
+//! The tests of a crate that turns on no feature of the library, or only `scenarios`. `features.sh` runs them.
 
 use nomad_harness::prelude::*;
 
@@ -21,23 +21,28 @@ async fn agents_run_as_processes() -> TestResult {
 }
 
 #[tokio::test]
-async fn a_scenario_passes() -> TestResult {
-    let builder = Cluster::builder().engine(EngineKind::Binary);
-    let rehearsal = Rehearsal::new("leader-failover").cluster(builder);
-    rehearsal.verify().await?;
-    Ok(())
-}
-
-#[tokio::test]
 async fn simulated_agents_name_their_feature() {
     let builder = Cluster::builder().engine(EngineKind::Simulator);
     let error = builder.start().await.err().expect("it is refused");
     assert!(error.to_string().contains("feature `simulator`"), "{error}");
 }
 
-#[tokio::test]
-async fn the_jobs_of_a_terraform_configuration_name_their_feature() {
-    let rehearsal = Rehearsal::new("app").cluster(on_nomad());
-    let error = rehearsal.job(Job::file("infra")).run().await.unwrap_err();
-    assert!(error.to_string().contains("feature `terraform`"), "{error}");
+#[cfg(feature = "scenarios")]
+mod with_scenarios {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_scenario_passes() -> TestResult {
+        let builder = Cluster::builder().engine(EngineKind::Binary);
+        let rehearsal = Rehearsal::new("leader-failover").cluster(builder);
+        rehearsal.verify().await?;
+        Ok(())
+    }
+
+    #[tokio::test]
+    async fn the_jobs_of_a_terraform_configuration_name_their_feature() {
+        let rehearsal = Rehearsal::new("app").cluster(on_nomad());
+        let error = rehearsal.job(Job::file("infra")).run().await.unwrap_err();
+        assert!(error.to_string().contains("feature `terraform`"), "{error}");
+    }
 }

@@ -9,9 +9,9 @@ const LAYERS: [(&str, &[&str]); 4] = [
     (
         "nomad_harness",
         &[
-            "excerpt newer_nomad secrets",
+            "excerpt ignored_settings newer_nomad secrets",
             "failure",
-            "host mark",
+            "access host mark",
             "from",
             "deploy",
             "job_test runs",

@@ -4,9 +4,12 @@
 
 #[warn(missing_docs)]
 mod api;
+mod ignored_settings;
 mod newer_nomad;
 
 // What the command does between reading its options and printing.
+#[doc(hidden)]
+pub mod access;
 #[doc(hidden)]
 pub mod deploy;
 #[doc(hidden)]
@@ -25,7 +28,7 @@ pub mod host;
 #[doc(hidden)]
 pub mod job_test;
 // While it is private, no machine code is generated for `--since` and `--render`.
-#[cfg(not(feature = "cli"))]
+#[cfg(all(feature = "scenarios", not(feature = "cli")))]
 mod job_test;
 #[cfg(feature = "live")]
 #[doc(hidden)]
@@ -35,6 +38,7 @@ pub mod live_runs;
 pub mod mark;
 #[doc(hidden)]
 pub mod proxy;
+#[cfg(feature = "scenarios")]
 #[doc(hidden)]
 pub mod runs;
 #[doc(hidden)]
@@ -60,9 +64,11 @@ pub mod prelude {
         ContainerAsync, GenericImage, ImageExt, core::WaitFor, runners::AsyncRunner,
     };
     pub use crate::{
-        Arch, Cluster, ClusterBuilder, ClusterExt, Deployment, EngineKind, FailureKind, Fault,
-        Gate, Job, Rehearsal, Report, Source, Terraform, TestResult, Verdict, compare,
+        Arch, Cluster, ClusterBuilder, ClusterExt, Deployment, EngineKind, FailureKind, Fault, Job,
+        Report, Source, Terraform, TestResult, Verdict,
     };
+    #[cfg(feature = "scenarios")]
+    pub use crate::{Gate, Rehearsal, compare};
 }
 
 /// What a test returns. `?` works with every error, and those of this crate are printed as the command prints them.
@@ -72,9 +78,10 @@ pub type TestResult<T = ()> = Result<T, Box<dyn std::error::Error + Send + Sync>
 #[doc(hidden)]
 pub use self::api::scenario_tests::run_scenario_tests;
 pub use self::api::{
-    ClusterExt, Deployment, Finding, FindingKind, Instance, Job, Outcome, Rehearsal, Results,
-    TaskOutput, Terraform, Traffic, TrafficReport, compare,
+    ClusterExt, Deployment, Instance, Job, TaskOutput, Terraform, Traffic, TrafficReport,
 };
+#[cfg(feature = "scenarios")]
+pub use self::api::{Finding, FindingKind, Outcome, Rehearsal, Results, compare};
 #[doc(inline)]
 pub use self::failure::{Failure, FailureKind};
 #[doc(inline)]
@@ -85,6 +92,7 @@ pub use rehearse_cluster::{
 };
 #[cfg(feature = "testcontainers")]
 pub use rehearse_cluster::{dev_agent, testcontainers};
+#[cfg(feature = "scenarios")]
 #[doc(inline)]
 pub use rehearse_compare::Gate;
 #[doc(inline)]

@@ -8,7 +8,7 @@ use crate::deploy::{UserJobFiles, read_for_new_cluster};
 use crate::failure::Failure;
 use crate::from::{BootedCluster, ExecutedConfiguration, Terraform};
 use crate::host::CallingProgram;
-use crate::runs::ignored_settings;
+use crate::ignored_settings;
 
 /// A cluster that is ready.
 pub struct ReadyCluster {

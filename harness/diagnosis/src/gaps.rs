@@ -6,6 +6,7 @@ use rehearse_job::{GroupSetting, JobKind, ScenarioJob};
 use rehearse_nomad::client::cause;
 use rehearse_nomad::client::types::{ClientStatus, EvalStatus};
 use rehearse_nomad::finding::RunFinding;
+use rehearse_nomad::remedy::UserOption;
 use rehearse_scenario::report::allocations::ReportedAllocation;
 use rehearse_scenario::workload::ServiceLoadResult;
 use serde_json::Value;
@@ -216,7 +217,10 @@ fn outage(instance: &Instance<'_>, at_ms: f64, when: &str) -> Incident {
         only_instance(instance, when, is_hit, has_moved)
     } else if group.job.runs_alone(group.name) {
         let text = format!("{title} runs on only one client here, so none responded when {when}");
-        problem(text).with_remedy(": ", "to test it on several, raise `--clients`")
+        problem(text).with_remedy(
+            ": ",
+            format!("to test it on several, raise {}", UserOption::Clients),
+        )
     } else if is_hit && before.iter().all(|other| other.node == alloc.node) {
         all_on_one_node(instance, before.len(), when)
     } else {
@@ -367,7 +371,10 @@ pub(crate) fn unplaced(seen: &RunObservations) -> impl Iterator<Item = Diagnosis
             .after(start)
             .followed_by(format!("): {why}"));
         if job.has_canary(group) && job.last().lines.has(group, &GroupSetting::HostVolume) {
-            let remedy = "If more clients have its host volume, name them with `--host-volume`";
+            let remedy = format!(
+                "If more clients have its host volume, name them with {}",
+                UserOption::HostVolume
+            );
             finding = finding.with_remedy(". ", remedy);
         }
         Some(Diagnosis::new(&job.id, finding, true).showing(JobSymptom::Unplaced))

@@ -6,6 +6,7 @@ use rehearse_job::adapt::{NETWORK_TASK, is_stand_in};
 use rehearse_job::json::{list, text};
 use rehearse_nomad::accept::{Acceptance, ConcernKind};
 use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject};
+use rehearse_nomad::remedy::UserOption;
 use rehearse_scenario::report::allocations::ReportedAllocation;
 use rehearse_scenario::scenario::Scenario;
 use rehearse_scenario::step::Step;
@@ -108,7 +109,7 @@ pub(crate) fn tested(
         Some(false) => return vec![RunFindingKind::Tested.with(text)],
         Some(true) if !watched.has_check && has_http => RunFindingKind::OnlyChecks
             .with("only health checks were asked")
-            .with_remedy(" (", "add `--request URL`")
+            .with_remedy(" (", format!("add {}", UserOption::Request.with("URL")))
             .followed_by(")"),
         Some(true) => RunFindingKind::NoRequests.with("only health checks were asked"),
         None => RunFindingKind::NoRequests.with("no requests were sent"),

@@ -10,6 +10,7 @@ use rehearse_job::json::{list, text, texts, unknown_port};
 use rehearse_job::stage::TaskStage;
 use rehearse_nomad::accept::ConcernKind;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject};
+use rehearse_nomad::remedy::UserOption;
 use rehearse_scenario::report::allocations::{ReportedAllocation, ReportedTaskEvent};
 use serde_json::Value;
 
@@ -153,11 +154,13 @@ pub(crate) fn blocked_for_scenario(seen: &RunObservations) -> Option<String> {
     let (_, name) = of_this_run.max_by_key(|(_, name)| name.is_some())?;
     Some(match name {
         Some(name) => format!(
-            "`{name}` did not resolve in the closed network: `--allow-host {}` lets tasks reach it",
-            rehearse_nomad::escape::shell(name)
+            "`{name}` did not resolve in the closed network: {} lets tasks reach it",
+            UserOption::AllowHost.with_quoted(name)
         ),
-        None => "the closed network refused a task's connection to the outside: `--allow-host HOST` allows it"
-            .to_owned(),
+        None => format!(
+            "the closed network refused a task's connection to the outside: {} allows it",
+            UserOption::AllowHost.with("HOST")
+        ),
     })
 }
 

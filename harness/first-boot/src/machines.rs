@@ -6,6 +6,7 @@ use std::path::Path;
 use futures::StreamExt as _;
 use rehearse_cluster::docker::AgentRuntime;
 use rehearse_hcl::value::Cause;
+use rehearse_nomad::remedy::UserOption;
 use rehearse_plan::aws::AwsCluster;
 use serde::Serialize;
 
@@ -118,8 +119,9 @@ pub(crate) fn made_up_note(made_up: &[Cause]) -> Option<String> {
     let mut notes = Vec::new();
     if !values.is_empty() {
         notes.push(format!(
-            "values that only AWS knows got placeholders: {} (set them with `--assume ADDRESS=VALUE`)",
-            values.join(", ")
+            "values that only AWS knows got placeholders: {} (set them with {})",
+            values.join(", "),
+            UserOption::Assume.with("ADDRESS=VALUE")
         ));
     }
     if !files.is_empty() {

@@ -7,6 +7,7 @@ use rehearse_diagnosis::{JobStandard, JobsAtStart, WatchedJobs};
 use rehearse_job::http_check::HttpCheck;
 use rehearse_job::{GroupSetting, ScenarioJob, ServiceEndpoint, UserJobVersion, endpoint};
 use rehearse_nomad::finding::RunFinding;
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::spelling::suggest;
 
 use crate::RunPurpose;
@@ -91,14 +92,16 @@ impl ScenarioJobs {
                         .map(|endpoint| endpoint.service.name.as_str()),
                 );
                 return Err(format!(
-                    "`--request`: your jobs have no service `{service}`{hint}"
+                    "{}: your jobs have no service `{service}`{hint}",
+                    UserOption::Request
                 ));
             }
         }
         for (to, _) in self.requests() {
             if let (Some(next), None) = (self.next_version(to), self.next_of(to)) {
                 return Err(format!(
-                    "`--request`: the new version of `{}` has no service `{}` ({}), so its users would find no instance",
+                    "{}: the new version of `{}` has no service `{}` ({}), so its users would find no instance",
+                    UserOption::Request,
                     to.service.job,
                     to.service.name,
                     next.lines.of(&to.group, &GroupSetting::Service)
@@ -109,7 +112,8 @@ impl ScenarioJobs {
             Some(aim) if self.services().all(|job| job.id != *aim) => {
                 let hint = suggest(aim, self.services().map(|job| job.id.as_str()));
                 Err(format!(
-                    "`--aim`: `{aim}` is none of your jobs that run all the time{hint}"
+                    "{}: `{aim}` is none of your jobs that run all the time{hint}",
+                    UserOption::Aim
                 ))
             }
             _ => Ok(()),

@@ -6,6 +6,7 @@ use std::str::FromStr;
 
 use crate::escape;
 use crate::finding::{RunFinding, RunFindingKind, RunFindingSubject};
+use crate::remedy::UserOption;
 use crate::spelling::suggest;
 
 /// Why a run is inconclusive if an accepted failure of one job has ended it for all.
@@ -225,7 +226,11 @@ impl Criteria {
             match finding.kind {
                 RunFindingKind::Unproven => drop(self.accept(finding)),
                 RunFindingKind::Assumed if self.is_strict => {
-                    unconfirmed.push(finding.clone().after("`--strict` allows no assumption: "));
+                    unconfirmed.push(
+                        finding
+                            .clone()
+                            .after(format!("{} allows no assumption: ", UserOption::Strict)),
+                    );
                 }
                 RunFindingKind::OnlyChecks if self.requires_requests => {
                     unconfirmed.push(
@@ -310,7 +315,7 @@ pub fn advice(findings: &[RunFinding]) -> Vec<RunFinding> {
 pub fn how_to_accept<'e>(entries: impl IntoIterator<Item = &'e Acceptance>) -> RunFinding {
     let options = entries
         .into_iter()
-        .map(|entry| format!("`--accept {}`", escape::shell(&entry.to_string())));
+        .map(|entry| UserOption::Accept.with_quoted(entry).to_string());
     let options = Vec::from_iter(options).join(" and ");
     RunFindingKind::Advice.with(format!("if you can live with this, add {options}"))
 }

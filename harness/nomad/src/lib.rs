@@ -32,6 +32,7 @@ pub mod owner;
 pub mod poll;
 pub mod readable;
 pub mod relay;
+pub mod remedy;
 pub mod secrets;
 pub mod sentence;
 pub mod setting;

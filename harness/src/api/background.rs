@@ -6,6 +6,7 @@ use std::sync::LazyLock;
 use rehearse_cluster::Cluster;
 use rehearse_cluster::cluster::{ClusterInternals as _, Listener};
 use rehearse_cluster::local::{LocalCluster, StateRoot};
+use rehearse_nomad::remedy::as_methods;
 use tokio::runtime::{Builder, Runtime};
 
 use crate::Failure;
@@ -20,7 +21,10 @@ pub(super) async fn in_background<T: Send + 'static>(
             .build()
     });
     let runtime = RUNTIME.as_ref().map_err(Failure::environment)?;
-    runtime.spawn(work).await.map_err(Failure::environment)?
+    runtime
+        .spawn(as_methods(work))
+        .await
+        .map_err(Failure::environment)?
 }
 
 /// Opens the cluster again, because its own connections belong to the test's runtime.

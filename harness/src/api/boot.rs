@@ -10,7 +10,9 @@ use rehearse_scenario::runner::UserAgentConfig;
 use super::test_host::{TestHost, for_test, print};
 use crate::Failure;
 pub use crate::from::Terraform;
-use crate::runs::{NewClusters, differences};
+use crate::from::differences;
+#[cfg(feature = "scenarios")]
+use crate::runs::NewClusters;
 use crate::up::{self, ReadyCluster};
 
 impl Terraform {
@@ -28,7 +30,7 @@ impl Terraform {
     /// # Errors
     /// As for [`Terraform::boot`].
     pub async fn boot_with(&self, builder: ClusterBuilder) -> Result<Cluster, Failure> {
-        self.start_boxed(builder).await.map_err(for_test)
+        for_test(self.start_boxed(builder)).await
     }
 
     fn start_boxed(&self, builder: ClusterBuilder) -> BoxFuture<'_, Result<Cluster, Failure>> {
@@ -57,6 +59,7 @@ impl Terraform {
     }
 
     /// Runs the user data, from which the clusters of a rehearsal are then booted. Returns its agents' files.
+    #[cfg(feature = "scenarios")]
     pub(super) async fn boot_for_runs(
         &self,
         new: &mut NewClusters,

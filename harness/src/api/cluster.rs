@@ -22,9 +22,9 @@ use super::background::{listen, reopen};
 use super::deployment::{failed, servers, working_agents};
 use super::launch::deploy;
 use super::test_host::{for_test, noting_load};
+use crate::access::{check_fault, lasting_agent, nomad_variables};
 use crate::deploy::launch::{namespaces, provide_given};
 use crate::proxy::ApiProxy;
-use crate::runs::{check_fault, lasting_agent, nomad_variables};
 use crate::{Deployment, Failure, Job};
 
 /// Each instance that moves must be healthy before the next one does, which takes 10 s by default.
@@ -135,7 +135,7 @@ impl ClusterExt for Cluster {
 
     async fn inject<'c>(&self, fault: Fault, agent: impl Borrow<Agent<'c>>) -> Result<(), Failure> {
         let agent = *agent.borrow();
-        check_fault(self.target(), fault).await.map_err(for_test)?;
+        for_test(check_fault(self.target(), fault)).await?;
         self.changes().record_fault(agent.name(), fault.name());
         let on = AgentSelector::Named(vec![agent.name().clone()]);
         let injected = runner::inject_and_keep(&with_journal(self).await?, fault, &on).await;

@@ -31,11 +31,7 @@ pub(super) fn deploy<'c>(
     job: Job,
     replaces: Option<&'c JobName>,
 ) -> BoxFuture<'c, Result<Deployment, Failure>> {
-    Box::pin(async move {
-        noting_load(run(cluster, job, replaces))
-            .await
-            .map_err(for_test)
-    })
+    Box::pin(async move { for_test(noting_load(run(cluster, job, replaces))).await })
 }
 
 /// Lets the cluster's Nomad read a job, and refuses it if that does.

@@ -5,13 +5,16 @@ mod background;
 #[cfg_attr(not(feature = "terraform"), path = "no_boot.rs")]
 mod boot;
 mod cluster;
+#[cfg(feature = "scenarios")]
 mod compare;
 mod deployment;
 mod instance;
 mod job;
 mod launch;
+#[cfg(feature = "scenarios")]
 mod outcome;
 mod output_wait;
+#[cfg(feature = "scenarios")]
 mod rehearsal;
 #[cfg(feature = "scenario-tests")]
 pub mod scenario_tests;
@@ -21,11 +24,14 @@ mod traffic;
 
 pub use self::boot::Terraform;
 pub use self::cluster::ClusterExt;
+#[cfg(feature = "scenarios")]
 pub use self::compare::{Results, compare};
 pub use self::deployment::Deployment;
 pub use self::instance::Instance;
 pub use self::job::Job;
+#[cfg(feature = "scenarios")]
 pub use self::outcome::{Finding, FindingKind, Outcome};
+#[cfg(feature = "scenarios")]
 pub use self::rehearsal::Rehearsal;
 pub use self::task_output::TaskOutput;
 pub use self::traffic::{Traffic, TrafficReport};

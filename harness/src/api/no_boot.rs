@@ -6,6 +6,7 @@ use rehearse_scenario::runner::UserAgentConfig;
 
 use super::test_host::TestHost;
 use crate::Failure;
+#[cfg(feature = "scenarios")]
 use crate::runs::NewClusters;
 
 /// A Terraform configuration. Only the feature `terraform` can create one.
@@ -27,6 +28,7 @@ impl Terraform {
         dir.never()
     }
 
+    #[cfg(feature = "scenarios")]
     pub(super) async fn boot_for_runs(
         &self,
         _: &mut NewClusters,

@@ -1,6 +1,5 @@
 //! What a rehearsal has found, as data.
 
-use rehearse_cluster::cluster::with_methods;
 use rehearse_nomad::finding::{self, RunFindingKind};
 use rehearse_scenario::report::Report;
 
@@ -87,10 +86,7 @@ impl Finding {
             },
             jobs: found.jobs().map(str::to_owned).collect(),
             places: found.places.iter().map(ToString::to_string).collect(),
-            text: match found.kind {
-                RunFindingKind::Line | RunFindingKind::Output => found.text.clone(),
-                _ => with_methods(&found.text),
-            },
+            text: found.text.clone(),
         }
     }
 }

@@ -184,7 +184,7 @@ impl Rehearsal {
     /// # Errors
     /// As for [`Rehearsal::run`]. To get the findings of a failure, [expect](Rehearsal::expect) it.
     pub async fn verify(&self) -> Result<Outcome, Failure> {
-        self.start(None).await.map_err(for_test)
+        for_test(self.start(None)).await
     }
 
     /// Like [`Rehearsal::run_on`], and returns all reports with their findings.
@@ -192,7 +192,7 @@ impl Rehearsal {
     /// # Errors
     /// As for [`Rehearsal::verify`].
     pub async fn verify_on(&self, cluster: &Cluster) -> Result<Outcome, Failure> {
-        self.start(Some(cluster)).await.map_err(for_test)
+        for_test(self.start(Some(cluster))).await
     }
 
     /// With a box, these large futures are compiled here, and not in each of the user's test programs.

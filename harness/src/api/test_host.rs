@@ -1,9 +1,10 @@
 //! A test as the program that calls the library. The test runner shows its lines only if it fails.
 
-use rehearse_cluster::cluster::{TestClusterSetup, with_methods};
+use rehearse_cluster::cluster::TestClusterSetup;
 use rehearse_cluster::progress::ProgressReporter;
 use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
+use rehearse_nomad::remedy::{as_methods, as_methods_sync};
 use rehearse_nomad::target::Target;
 use rehearse_nomad::timeline::TimelineListener;
 use rehearse_scenario::runner::{BusyWatch, TestInputs};
@@ -37,13 +38,18 @@ impl TestHost {
 }
 
 pub(super) fn print(text: &str) {
-    eprintln!("{}", escape::lines(&with_methods(text)));
+    eprintln!("{}", escape::lines(text));
 }
 
-/// Lets the hints of an error name methods.
-pub(super) fn for_test(failure: Failure) -> Failure {
-    let text = with_methods(&failure.to_string());
-    failure.reworded(text)
+/// Runs work for a test, so that its messages name methods in place of options.
+pub(super) async fn for_test<T>(
+    work: impl Future<Output = Result<T, Failure>>,
+) -> Result<T, Failure> {
+    as_methods(work).await.map_err(|failure| {
+        // The test displays it later, when nothing says any more who it is for.
+        let text = as_methods_sync(|| failure.to_string());
+        failure.reworded(text)
+    })
 }
 
 /// Runs work that has a time limit. If it does not pass on a busy machine, the error says that, too.

@@ -10,6 +10,7 @@ use rehearse_job::adapt::{self, ClusterFeatures, ClusterShape};
 use rehearse_jobspec::jobspec::releases::NEWEST;
 use rehearse_nomad::client::DEFAULT_NAMESPACE;
 use rehearse_nomad::listing::is_ignored;
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::spec::{DEFAULT_DATACENTER, Role};
 use rehearse_nomad::spelling::suggest;
@@ -291,7 +292,8 @@ impl UserJobFiles {
             .find(|[job, ..]| ids.clone().all(|id| id != job))
         {
             Some([job, ..]) if jobs.len() == files.len() => Err(Failure::input(format!(
-                "`--acl-policy`: there is no job `{job}`{}",
+                "{}: there is no job `{job}`{}",
+                UserOption::AclPolicy,
                 suggest(job, ids)
             ))),
             _ => Ok(()),

@@ -7,6 +7,7 @@ use rehearse_cluster::docker::{DockerError, DockerErrorKind, ImageFacts, Registr
 use rehearse_job::adapt::{self, ClusterFeatures, TaskImage};
 use rehearse_nomad::escape;
 use rehearse_nomad::mutex::lock;
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::spec::Pull;
 use tokio::sync::OnceCell;
 
@@ -57,7 +58,10 @@ pub(super) async fn pull_images(
             continue;
         }
         if site.target.record().spec.pull == Pull::Never {
-            let why = "it is not on this machine, and `--pull never` was given";
+            let why = format!(
+                "it is not on this machine, and {} was given",
+                UserOption::Pull.with("never")
+            );
             offer.no_image.insert(image.name, why.to_owned());
             continue;
         }

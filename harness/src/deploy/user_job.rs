@@ -10,6 +10,7 @@ use rehearse_job::JobSettingLocations;
 use rehearse_job::adapt::{JobProfile, NomadReading, ParsedJobFile};
 use rehearse_jobspec::jobspec::{Problem, Values, ValuesFile};
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::{advisories, escape};
 use rehearse_plan::job_check::{
@@ -159,7 +160,10 @@ impl UserJob {
         if self.has_placeholders() {
             finding = finding.with_remedy(
                 "; ",
-                "some of its variables have placeholder values: set them with `--job-var`",
+                format!(
+                    "some of its variables have placeholder values: set them with {}",
+                    UserOption::JobVar
+                ),
             );
         }
         finding
@@ -195,7 +199,9 @@ impl UserJob {
         if self.has_placeholders() {
             let problem =
                 format!("{name}: a variable has no value, which may decide where the job fits");
-            return Err(Failure::input_line(&problem).hint("--job-var NAME=VALUE"));
+            return Err(
+                Failure::input_line(&problem).hint(UserOption::JobVar.with("NAME=VALUE").in_hint())
+            );
         }
         let printed = self.by_nomad().and_then(|reading| reading.job());
         printed.ok_or_else(|| Failure::input_line(&format!("{name}: Nomad cannot read this job")))
@@ -252,9 +258,10 @@ impl UserJob {
         };
 
         if self.file.is_hcl1 {
-            return Err(
-                failure.hint("--nomad-version 1.8.4    # if you submit this file with `-hcl1`")
-            );
+            return Err(failure.hint(format!(
+                "{}    # if you submit this file with `-hcl1`",
+                UserOption::NomadVersion.with("1.8.4").in_hint()
+            )));
         }
         for newer in [DEFAULT_VERSION, release::newest()] {
             if newer > *version
@@ -265,7 +272,8 @@ impl UserJob {
                     .any(is_fatal)
             {
                 return Err(failure.hint(format!(
-                    "--nomad-version {newer}    # for a new cluster of real Nomad"
+                    "{}    # for a new cluster of real Nomad",
+                    UserOption::NomadVersion.with(newer).in_hint()
                 )));
             }
         }

@@ -1,5 +1,6 @@
 //! Starts the cluster of a Terraform configuration.
 
+pub mod differences;
 mod source;
 pub mod user_data;
 pub mod values;

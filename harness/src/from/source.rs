@@ -17,6 +17,7 @@ use rehearse_first_boot::verdict::BootFinding as _;
 use rehearse_nomad::agent_config::originals;
 use rehearse_nomad::companion::Product;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::spec::{Adoption, Arch};
 use rehearse_scenario::runner::UserAgentConfig;
@@ -115,11 +116,17 @@ fn origin(request: &ClusterRequest) -> RunFinding {
 /// Refuses what the machines of a configuration cannot do.
 fn check_request(request: &ClusterRequest) -> Result<(), Failure> {
     if request.runtime == RuntimeChoice::Processes {
-        let problem = "`--from` runs the machines' user data in a container: it needs Docker";
+        let problem = format!(
+            "{} runs the machines' user data in a container: it needs Docker",
+            UserOption::From
+        );
         return Err(Failure::input(problem));
     }
     if Arch::host() != Some(request.spec.arch) {
-        let problem = "`--from` boots the machines on this computer's architecture: only a twin of them can be emulated";
+        let problem = format!(
+            "{} boots the machines on this computer's architecture: only a twin of them can be emulated",
+            UserOption::From
+        );
         return Err(Failure::input(problem).hint(TWIN_OF_BOOT));
     }
     Ok(())

@@ -13,6 +13,7 @@ use rehearse_nomad::client::Api;
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::mutex::lock;
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::spec::{Pull, Role};
 use rehearse_nomad::spelling::suggest;
@@ -85,8 +86,10 @@ impl Versions {
         for id in ids {
             match api.job_whole(id).await {
                 Err(error) if error.status() == Some(404) => {
-                    let problem =
-                        format!("`--job {id}`: no such file, and no such job on the cluster");
+                    let problem = format!(
+                        "{}: no such file, and no such job on the cluster",
+                        UserOption::Job.with(id)
+                    );
                     return Err(Failure::input(problem).hint("rehearse job status"));
                 }
                 job => self.first.push((job?, JobSettingLocations::default())),
@@ -104,7 +107,8 @@ impl Versions {
         if self.first.iter().all(|(first, _)| first["ID"] != job["ID"]) {
             let id = job["ID"].as_str().unwrap_or_default();
             return Err(Failure::input(format!(
-                "`--new-version`: {file} has the job `{id}`, which is not among those to test"
+                "{}: {file} has the job `{id}`, which is not among those to test",
+                UserOption::NewVersion
             )));
         }
         let is_batch = job["Type"]
@@ -112,7 +116,8 @@ impl Versions {
             .is_some_and(|kind| kind.ends_with("batch"));
         if is_batch && self.first.iter().all(|(first, _)| *first != job) {
             return Err(Failure::input(format!(
-                "`--new-version`: {file} has a batch job, which Nomad does not roll out: name it like the other jobs"
+                "{}: {file} has a batch job, which Nomad does not roll out: name it like the other jobs",
+                UserOption::NewVersion
             )));
         }
         self.next.push((job, lines));

@@ -15,6 +15,7 @@ use rehearse_nomad::client::types::AllocStub;
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::escape;
 use rehearse_nomad::mutex::lock;
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::spec::{AgentName, ClusterSpec, Role};
 use rehearse_nomad::spelling::suggest;
@@ -163,7 +164,11 @@ impl SupportingJobs {
             && !request.job_network.is_closed()
         {
             return Err(block.problem(
-                "`hosts` needs the closed network: with `--job-network open` or `--target process`, your jobs would reach the real hosts",
+                &format!(
+                    "`hosts` needs the closed network: with {} or {}, your jobs would reach the real hosts",
+                    UserOption::JobNetwork.with("open"),
+                    UserOption::Target.with("process")
+                ),
             ));
         }
         self.to_start.files.add_companions(request);

@@ -27,8 +27,8 @@ use tokio::net::TcpListener;
 use tokio::sync::oneshot;
 
 use self::servers::Servers;
+use crate::access::nomad_variables;
 use crate::failure::Failure;
-use crate::runs::nomad_variables;
 
 /// The pause after a failed `accept`, e.g. for lack of file descriptors.
 const ACCEPT_AGAIN_AFTER: Duration = Duration::from_millis(50);

@@ -10,12 +10,13 @@ use rehearse_first_boot::from_terraform::ConfigurationCoverage;
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::interrupt::Interrupt;
+use rehearse_nomad::remedy::UserOption;
 use rehearse_scenario::runner::UserAgentConfig;
 
+use super::NewClusters;
 use super::from::{Boot, BootedConfiguration};
-use super::{NewClusters, differences};
 use crate::failure::Failure;
-use crate::from::{BootedCluster, ExecutedConfiguration, Terraform};
+use crate::from::{BootedCluster, ExecutedConfiguration, Terraform, differences};
 use crate::host::{CallingProgram, Printer};
 
 struct Machines {
@@ -106,9 +107,10 @@ impl Boot for Machines {
         let (Some(adoption), Some(coverage)) =
             (&cluster.record().spec.adoption, self.coverage.get())
         else {
-            return vec![
-                RunFindingKind::Note.with("these servers do not have the settings of `--from`"),
-            ];
+            return vec![RunFindingKind::Note.with(format!(
+                "these servers do not have the settings of {}",
+                UserOption::From
+            ))];
         };
         let agents = adoption.agents.iter();
         let changes = agents.flat_map(|agent| &agent.substitutions);

@@ -12,6 +12,7 @@ use rehearse_job_test::{JobTestMode, RunPurpose};
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::finding::RunFindingKind;
 use rehearse_nomad::mutex::lock;
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::target::{Capability, Target as _};
 use rehearse_scenario::report::Report;
 use rehearse_scenario::runner::{self, ClusterFate, ReportFolder, RunRequest};
@@ -21,9 +22,11 @@ use rehearse_scenario::step::Step;
 use super::cluster_count::{self, ClusterCount};
 use super::cluster_slot::ClusterSlot;
 use super::history::History;
-use super::{NewClusters, Reporter, ScenarioRun, Size, ignored_settings, own_jobs, passed};
+use super::{NewClusters, Reporter, ScenarioRun, Size, own_jobs, passed};
+use crate::access::{nomad_variables, working_server};
 use crate::failure::Failure;
 use crate::host::CallingProgram;
+use crate::ignored_settings;
 use crate::job_test::batches::Capacity;
 use crate::job_test::kept_jobs::RunningJobs;
 use crate::job_test::{JobsUnderTest, RunQueue, SupportingJobs, Turn, stragglers};
@@ -212,8 +215,9 @@ fn why_skipped(options: &RunOptions<'_>, scenario: &Scenario, size: &Size) -> Op
             return None;
         }
         return Some(format!(
-            "scenario `{}` would leave your cluster with other settings or agents: run it without `--cluster`",
-            scenario.name
+            "scenario `{}` would leave your cluster with other settings or agents: run it without {}",
+            scenario.name,
+            UserOption::Cluster
         ));
     };
     let missing = scenario.needs().into_iter().find(|&needed| match needed {
@@ -487,8 +491,8 @@ async fn with_jobs(
     let only_checks =
         options.watched.is_some_and(JobsUnderTest::has_check) && scenario.first_command().is_none();
     if options.allow_commands || only_checks {
-        let server = super::working_server(cluster).await;
-        let variables = super::nomad_variables(cluster, &server);
+        let server = working_server(cluster).await;
+        let variables = nomad_variables(cluster, &server);
         let variables = variables
             .into_iter()
             .map(|(name, value)| (name.to_owned(), value));

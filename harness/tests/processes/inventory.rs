@@ -1,6 +1,6 @@
 //! `rehearse inventory` on a local cluster, beside a dry run.
 
-use nomad_harness::runs::nomad_variables;
+use nomad_harness::access::nomad_variables;
 use rehearse_cluster::cluster::ClusterInternals as _;
 use rehearse_nomad::client::Query;
 use rehearse_nomad::target::Target as _;

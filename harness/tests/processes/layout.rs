@@ -1,6 +1,6 @@
 //! What the number of servers and the places of the agents decide: `tolerates`, zones, and the picks by location.
 
-use nomad_harness::runs::nomad_variables;
+use nomad_harness::access::nomad_variables;
 use rehearse_cluster::cluster::ClusterInternals as _;
 use rehearse_nomad::target::Target as _;
 use serde_json::{Value, json};

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use rehearse_nomad::companion::Product;
 use rehearse_nomad::environment::Environment;
+use rehearse_nomad::remedy::{as_methods, as_methods_sync};
 use rehearse_nomad::spec::{AgentName, Arch, ClusterSpec, DataSize, Role, Subnet};
 use rehearse_nomad::time_scale::TimeScale;
 
@@ -38,8 +39,9 @@ pub enum StartError {
 
 impl std::fmt::Debug for StartError {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let text = rehearse_nomad::causes::in_lines(self, self.hint().as_deref());
-        f.write_str(&super::with_methods(&text))
+        f.write_str(&as_methods_sync(|| {
+            rehearse_nomad::causes::in_lines(self, self.hint().as_deref())
+        }))
     }
 }
 
@@ -334,7 +336,7 @@ impl ClusterBuilder {
     /// # Errors
     /// [`StartError`]. Everything that was made is removed then.
     pub async fn start(self) -> Result<Cluster, StartError> {
-        self.into_setup()?.start().await
+        as_methods(self.into_setup()?.start()).await
     }
 
     /// Returns a cluster that all tests of this run share, if their builders are the same, including the
@@ -349,6 +351,10 @@ impl ClusterBuilder {
     pub async fn shared(mut self) -> Result<Cluster, StartError> {
         // A name only tells shared clusters apart.
         let group = self.choices.name.take();
-        Box::pin(super::shared::take_turn(self.into_setup()?, group)).await
+        as_methods(Box::pin(super::shared::take_turn(
+            self.into_setup()?,
+            group,
+        )))
+        .await
     }
 }

@@ -13,7 +13,7 @@ use crate::local::saved_logs::{report_root, test_name};
 /// Adds a text to the summary, and shows it unless this process has done that before.
 pub fn disclose(text: &str) {
     static SAID: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
-    let text = escape::lines(&super::with_methods(text));
+    let text = escape::lines(text);
     record(&text);
     let mut said = SAID.lock().unwrap_or_else(PoisonError::into_inner);
     if said.insert(text.clone()) {

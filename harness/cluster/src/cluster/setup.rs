@@ -209,7 +209,7 @@ impl TestClusterSetup {
                 eprintln!("engine: {label}: {}", escape::line(&reason))
             }
             ProgressEvent::Note(note) => {
-                eprintln!("note: {}", escape::line(&super::with_methods(&note)))
+                eprintln!("note: {}", escape::line(&note))
             }
             _ => {}
         })

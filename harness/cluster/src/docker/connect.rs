@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use bollard::API_DEFAULT_VERSION;
 use rehearse_nomad::environment::Environment;
+use rehearse_nomad::remedy::UserOption;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 use tokio::net::UnixStream;
@@ -122,8 +123,9 @@ impl ConnectError {
             }
             Self::ForNewCluster(error) if cfg!(target_os = "linux") => {
                 return Some(format!(
-                    "{}; or --target process, with which jobs run on this machine and can change your files",
-                    error.hint()?
+                    "{}; or {}, with which jobs run on this machine and can change your files",
+                    error.hint()?,
+                    UserOption::Target.with("process").in_hint()
                 ));
             }
             Self::ForNewCluster(error) => return error.hint(),

@@ -1,7 +1,9 @@
 //! Why Consul or Vault does not run.
 
 use rehearse_nomad::companion::{Product, SecretError};
+use rehearse_nomad::lists::joined;
 use rehearse_nomad::poll::PollError;
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::spec::AgentName;
 use semver::Version;
 
@@ -30,7 +32,8 @@ pub enum CompanionError {
         source: Box<ReleaseError>,
     },
     #[error(
-        "the cluster needs {product}, and `--pull never` forbids the download of {product} {version}"
+        "the cluster needs {product}, and {} forbids the download of {product} {version}",
+        UserOption::Pull.with("never")
     )]
     DownloadForbidden { product: Product, version: Version },
     #[error("`{name}` ended with exit code {code} while the cluster was starting{}", last_text(.name, .log))]
@@ -39,7 +42,7 @@ pub enum CompanionError {
         code: i64,
         log: String,
     },
-    #[error("a task cannot use {product} with your `--set {}`", .keys.join("`, `--set "))]
+    #[error("a task cannot use {product} with your {}", joined(.keys.iter().map(|key| UserOption::Set.with(key))))]
     Login {
         product: Product,
         keys: Vec<String>,
@@ -54,10 +57,11 @@ pub enum CompanionError {
 impl CompanionError {
     pub(crate) fn hint(&self) -> Option<String> {
         match self {
-            Self::Simulated => Some(
-                "rehearse up --engine binary --nomad-binary PATH    # or --engine release"
-                    .to_owned(),
-            ),
+            Self::Simulated => Some(format!(
+                "{} --nomad-binary PATH    # or {}",
+                UserOption::Engine.with("binary").in_command("up"),
+                UserOption::Engine.with("release").in_hint()
+            )),
             Self::Release { product, .. }
             | Self::DownloadForbidden { product, .. }
             | Self::Program { product, .. } => {

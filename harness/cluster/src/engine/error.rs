@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::spec::Arch;
 use semver::Version;
 
@@ -104,7 +105,7 @@ pub enum EngineError {
         source: Box<ReleaseError>,
     },
     /// The release that the user's machines install is not in the cache.
-    #[error("your files install Nomad {version}, and `--pull never` forbids its download")]
+    #[error("your files install Nomad {version}, and {} forbids its download", UserOption::Pull.with("never"))]
     DownloadForbidden { version: Version },
     #[error("a simulated agent can be upgraded to a version (e.g. `1.8.4`), not to `{asked}`")]
     SimulatedUpgrade {
@@ -137,6 +138,9 @@ pub enum EngineError {
 impl EngineError {
     /// Returns the command that fixes it.
     pub fn hint(&self) -> Option<String> {
+        let binary = |path: &str| UserOption::NomadBinary.with(path);
+        let simulator = UserOption::Engine.with("simulator");
+        let or_simulator = format!("or {}", simulator.in_hint());
         let hint = match self {
             Self::NoSimulator { arch, .. }
                 if Arch::host() != Some(*arch) || !cfg!(target_os = "linux") =>
@@ -151,21 +155,23 @@ impl EngineError {
             Self::SimulatorNotCompiled => {
                 "add `features = [\"simulator\"]` to `nomad-harness` or `rehearse-cluster` in Cargo.toml"
             }
-            Self::SimulatorOnly { option } => {
-                return Some(format!("rehearse up --engine simulator {option}"));
+            Self::SimulatorOnly { option } => &format!("{} {option}", simulator.in_command("up")),
+            Self::License(_) => &format!(
+                "{}    # or NOMAD_LICENSE_PATH; a version without +ent needs none",
+                UserOption::License.with("FILE").in_command("up")
+            ),
+            Self::NoBinary { arch } if Arch::host() != Some(*arch) => &format!(
+                "{}, {or_simulator}",
+                binary(&format!("{arch}=PATH")).in_command("up")
+            ),
+            Self::NoBinary { .. } => {
+                &format!("{}, {or_simulator}", binary("PATH").in_command("up"))
             }
-            Self::License(_) => {
-                "rehearse up --license FILE    # or NOMAD_LICENSE_PATH; a version without +ent needs none"
-            }
-            Self::NoBinary { arch } if Arch::host() != Some(*arch) => {
-                return Some(format!(
-                    "rehearse up --nomad-binary {arch}=PATH, or --engine simulator"
-                ));
-            }
-            Self::NoBinary { .. } => "rehearse up --nomad-binary PATH, or --engine simulator",
-            Self::DownloadForbidden { .. } => {
-                "--pull missing, or --nomad-binary PATH, or --engine simulator"
-            }
+            Self::DownloadForbidden { .. } => &format!(
+                "{}, or {}, {or_simulator}",
+                UserOption::Pull.with("missing").in_hint(),
+                binary("PATH").in_hint()
+            ),
             Self::IsFolder { holds, arch, .. } => {
                 let program = match holds {
                     Some(program) => program.display().to_string(),
@@ -176,31 +182,40 @@ impl EngineError {
                 } else {
                     format!("{arch}=")
                 };
-                return Some(format!("rehearse up --nomad-binary {arch}{program}"));
+                return Some(binary(&format!("{arch}{program}")).in_command("up"));
             }
             Self::NotExecutable { path } => return Some(format!("chmod +x {}", path.display())),
             Self::OtherArch { expected, .. } => {
-                return Some(format!("rehearse up --nomad-binary {expected}=PATH"));
+                return Some(binary(&format!("{expected}=PATH")).in_command("up"));
             }
-            Self::Unlike(_) => {
-                "rehearse up --engine simulator    # or --nomad-binary ARCH=PATH for each architecture"
-            }
+            Self::Unlike(_) => &format!(
+                "{}    # or {} for each architecture",
+                simulator.in_command("up"),
+                binary("ARCH=PATH").in_hint()
+            ),
             Self::NoWorkbench { .. } => {
                 "rehearse plan DIR --run --boot-image REFERENCE    # e.g. amazonlinux:2023 or ubuntu:22.04"
             }
-            Self::Assembly(error) if is_timeout(error) => "rehearse up --timeout 10m",
+            Self::Assembly(error) if is_timeout(error) => {
+                &UserOption::Timeout.with("10m").in_command("up")
+            }
             Self::Elf {
                 source: ElfError::Missing { .. },
                 ..
-            } => {
-                "rehearse up --base-image REFERENCE    # an image that has this library; or --engine simulator"
-            }
-            Self::NeedsContainers { .. } => "rehearse up --target docker",
-            Self::NoImage => "rehearse up --engine image --image hashicorp/nomad:1.8.3",
+            } => &format!(
+                "{}    # an image that has this library; {or_simulator}",
+                UserOption::BaseImage.with("REFERENCE").in_command("up")
+            ),
+            Self::NeedsContainers { .. } => &UserOption::Target.with("docker").in_command("up"),
+            Self::NoImage => &format!(
+                "{} {}",
+                UserOption::Engine.with("image").in_command("up"),
+                UserOption::Image.with("hashicorp/nomad:1.8.3").in_hint()
+            ),
             Self::Release { source, .. } => return source.hint(),
-            Self::Pull { source, .. } if source.hint().is_none() => {
-                "docker login    # or use a REFERENCE that `docker pull` can get, or --engine simulator"
-            }
+            Self::Pull { source, .. } if source.hint().is_none() => &format!(
+                "docker login    # or use a REFERENCE that `docker pull` can get, {or_simulator}"
+            ),
             Self::Docker(error) | Self::Pull { source: error, .. } => return error.hint(),
             _ => return None,
         };

@@ -3,6 +3,7 @@
 
 use std::path::Path;
 
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::spec::{Arch, Pull};
 
 use super::assembly::{self, BUILT_IN};
@@ -30,7 +31,8 @@ pub(super) async fn base(
     context.progress.note(match found {
         Some(_) => format!("this machine has no {missing} for the containers, so they are based on `{IMAGE}`"),
         None => format!(
-            "this machine has no {missing} for the containers, and `{IMAGE}` was not pulled: `--base-image` names another image"
+            "this machine has no {missing} for the containers, and `{IMAGE}` was not pulled: {} names another image",
+            UserOption::BaseImage
         ),
     });
     // Under emulation, apt would take many minutes.

@@ -3,6 +3,7 @@
 use std::sync::Mutex;
 
 use futures::TryStreamExt as _;
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::spec::{Arch, Pull};
 use sha2::{Digest as _, Sha256};
 
@@ -21,7 +22,8 @@ const AFTER: &str =
 #[derive(Debug, thiserror::Error)]
 pub enum PackagesError {
     #[error(
-        "the image `{0}` is not here, and `--pull never` forbids to pull it: `--boot-image REFERENCE` names another one"
+        "the image `{0}` is not here, and {never} forbids to pull it: `--boot-image REFERENCE` names another one",
+        never = UserOption::Pull.with("never")
     )]
     NoBase(String),
     #[error("cannot install packages in `{base}`: {why}")]

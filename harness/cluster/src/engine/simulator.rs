@@ -4,6 +4,7 @@
 //! the path of a binary, is reported, and is no error.
 
 use rehearse_jobspec::{TIME_SCALE, version};
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::spec::Arch;
 use rehearse_tools::plant::{self, Plant};
 use semver::Version;
@@ -58,13 +59,13 @@ fn followed_version(request: &EngineRequest) -> Result<Version, Unsupported> {
     Ok(followed)
 }
 
-fn ignored_options(request: &EngineRequest) -> Vec<&'static str> {
+fn ignored_options(request: &EngineRequest) -> Vec<String> {
     let mut options = Vec::new();
     if !request.binaries.is_empty() {
-        options.push("`--nomad-binary`");
+        options.push(UserOption::NomadBinary.to_string());
     }
     if request.image.is_some() {
-        options.push("`--image`");
+        options.push(UserOption::Image.to_string());
     }
     options
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use rehearse_nomad::agent_config::volume_setting;
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::spec::{AgentName, ClusterSpec, Role};
 use rehearse_nomad::spelling::suggest;
 
@@ -20,9 +21,9 @@ pub struct ClientData {
 
 #[derive(Debug, thiserror::Error)]
 pub enum ClientDataError {
-    #[error("`--host-volume {name}`: {why}")]
+    #[error("{}: {why}", UserOption::HostVolume.with(name))]
     Volume { name: String, why: String },
-    #[error("`--client-files {target}=...`: {why}")]
+    #[error("{}: {why}", UserOption::ClientFiles.with(format!("{target}=...")))]
     Files { target: String, why: String },
 }
 

@@ -11,6 +11,7 @@ use rehearse_nomad::companion::{Companion, Product};
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::inventory::TwinOrigin;
 use rehearse_nomad::poll::rest;
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::spec::{AgentName, AgentZone, HTTP_PORT, RPC_PORT, Role, SERF_PORT};
 use rehearse_nomad::target::{
     AgentInfo, AgentState, Capability, CertificateKind, ClientTask, ControlError, EngineInfo,
@@ -233,7 +234,7 @@ impl Target for LocalCluster {
             let why = processes.why_alloc_dir_is_long(self.container(name))?;
             Some(format!(
                 "tasks on `{name}` have no socket of the Task API: it runs as a process and {why}, so the path is too \
-                 long (use `--target docker`)"
+                 long (use {})", UserOption::Target.with("docker")
             ))
         })
     }
@@ -463,7 +464,10 @@ impl Target for LocalCluster {
             }
             Capability::Delay => self.try_shape(agent?, Line::Late { ms: 1 }).await,
             Capability::Loss => self.try_shape(agent?, Line::Lossy { percent: 1 }).await,
-            Capability::Rate => self.try_shape(agent?, Line::Slow { kbit_per_s: 1000 }).await,
+            Capability::Rate => {
+                self.try_shape(agent?, Line::Slow { kbit_per_s: 1000 })
+                    .await
+            }
             // Removing a limit that does not exist changes nothing, but shows whether limits work.
             Capability::Throttle => {
                 let tried = self.docker.limit_cpus(self.container(agent?), None).await;
@@ -482,15 +486,14 @@ impl Target for LocalCluster {
             Capability::Ec2 => self.check_ec2(),
             Capability::RestartEngine => self.check_engine_restart(),
             Capability::Upgrade => match self.upgraded() {
-                Some(agent) => Err(format!(
-                    "`{agent}` was already upgraded"
-                )),
+                Some(agent) => Err(format!("`{agent}` was already upgraded")),
                 None => Ok(()),
             },
-            Capability::Readdress if self.keeps_journal => Err(
-                "its servers would be left with different addresses: run `rehearse run` without `--cluster` and `--keep` to use a temporary cluster"
-                    .to_owned(),
-            ),
+            Capability::Readdress if self.keeps_journal => Err(format!(
+                "its servers would be left with different addresses: run `rehearse run` without {} and {} to use a temporary cluster",
+                UserOption::Cluster,
+                UserOption::Keep
+            )),
             _ => Ok(()),
         };
         outcome.err()

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use futures::StreamExt as _;
 use rehearse_nomad::poll::{self, PollError, PollOutcome};
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::target::Capability;
 
 use super::LocalCluster;
@@ -65,7 +66,8 @@ impl LocalCluster {
         }
         match self.record.spec.data_size {
             Some(size) => Err(format!(
-                "the agents' data are in memory (`--data-size {size}`) and would be lost"
+                "the agents' data are in memory ({}) and would be lost",
+                UserOption::DataSize.with(size)
             )),
             None => Ok(()),
         }

@@ -6,6 +6,7 @@ use std::net::{IpAddr, Ipv4Addr};
 
 use futures::StreamExt as _;
 use futures::future::try_join_all;
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::spec::{AgentName, FIRST_CLOSED_PORT};
 use rehearse_tools::docker::{BlockedEgress, CLIENT, CLOSED, WATCHES_EGRESS};
 
@@ -39,16 +40,17 @@ pub enum CloseError {
         "tasks cannot be kept inside the cluster, because image `{0}` does not contain `{BUILT_IN}`"
     )]
     NoTool(String),
-    #[error("`--allow-host {0}`: this name has no IPv4 address that a container can reach")]
+    #[error("{}: this name has no IPv4 address that a container can reach", UserOption::AllowHost.with(.0))]
     NoAddress(String),
 }
 
 impl CloseError {
     pub(super) fn hint(&self) -> Option<String> {
         match self {
-            Self::Processes | Self::NoTool(_) => Some(
-                "--job-network open    # if your jobs may reach the internet, your network and this computer".to_owned(),
-            ),
+            Self::Processes | Self::NoTool(_) => Some(format!(
+                "{}    # if your jobs may reach the internet, your network and this computer",
+                UserOption::JobNetwork.with("open").in_hint()
+            )),
             Self::NoAddress(_) => None,
         }
     }

@@ -10,6 +10,7 @@ use rehearse_nomad::client::{Api, ApiError};
 use rehearse_nomad::emulation::BrokenEmulation;
 use rehearse_nomad::load::StartDeadline;
 use rehearse_nomad::poll::{PollOutcome, eventually};
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::spec::{AgentName, Arch, Role};
 use rehearse_nomad::target::{Killed, STOP_WITHIN, Target as _};
 
@@ -75,7 +76,10 @@ pub enum LifecycleError {
     },
     /// The agents' data were in memory (`--data-size`) and were lost when Docker or the machine
     /// stopped.
-    #[error("the data of cluster `{cluster}` were in memory (`--data-size`) and are lost")]
+    #[error(
+        "the data of cluster `{cluster}` were in memory ({}) and are lost",
+        UserOption::DataSize
+    )]
     DataGone { cluster: String },
     /// An agent ended after its start.
     #[error(

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use rehearse_jobspec::config::{hcl, values};
 use rehearse_nomad::agent_config::companions;
 use rehearse_nomad::cause_of_end::{self, LINES_READ};
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{AgentState, Target as _};
 use semver::Version;
@@ -68,10 +69,9 @@ impl RefusedSetting {
     }
 
     pub(super) fn hint(&self) -> String {
-        format!(
-            "rehearse up --nomad-version {}",
-            tested_instead_of(&self.version)
-        )
+        UserOption::NomadVersion
+            .with(tested_instead_of(&self.version))
+            .in_command("up")
     }
 }
 

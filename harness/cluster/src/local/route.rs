@@ -9,6 +9,7 @@ use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::client::ApiError;
 use rehearse_nomad::poll::{PollOutcome, eventually, rest};
 use rehearse_nomad::relay::Relay;
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::spec::HTTP_PORT;
 use tokio::net::TcpStream;
 use tokio::time::timeout;
@@ -56,7 +57,10 @@ pub struct ClusterUnreachable {
 impl ClusterUnreachable {
     /// Returns what avoids it.
     pub fn hint(&self) -> String {
-        "--target process    # or run on the daemon's machine; a container there needs the network `host`".to_owned()
+        format!(
+            "{}    # or run on the daemon's machine; a container there needs the network `host`",
+            UserOption::Target.with("process").in_hint()
+        )
     }
 }
 

@@ -5,6 +5,7 @@ use std::sync::{Mutex, PoisonError};
 
 use bytes::Bytes;
 use rehearse_nomad::agent_config::CONFIG_DIR;
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::spec::{AgentName, Arch};
 use rehearse_nomad::target::{CertificateKind, STOP_WITHIN};
 use rehearse_nomad::tls::CertificateAndKey;
@@ -24,7 +25,7 @@ static RECORD: Mutex<()> = Mutex::new(());
 /// Why an agent could not be upgraded.
 #[derive(Debug, thiserror::Error)]
 pub enum UpgradeError {
-    #[error("the cluster has no version to upgrade to (`--upgrade-to`)")]
+    #[error("the cluster has no version to upgrade to ({})", UserOption::UpgradeTo)]
     NoVersion,
     #[error("image `{image}` for the upgrade was removed: `rehearse up` creates it again")]
     NoImage { image: String },

@@ -14,6 +14,7 @@ use futures::stream::BoxStream;
 use nix::sys::signal::Signal;
 use rehearse_nomad::agent_config::{CONFIG_DIR, CONFIG_FILE};
 use rehearse_nomad::owner::OwnerProcess;
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::spec::{HTTP_PORT, RPC_PORT, Subnet};
 use rehearse_tools::processes::{AgentProcess, CLUSTER, KEPT, groups};
 
@@ -31,7 +32,10 @@ use crate::docker::{
 
 /// The error for images, limits and other things that only containers have.
 fn containers_only<T>(action: &'static str, object: &str) -> Result<T, DockerError> {
-    let reason = "the agents run as processes, and this needs containers (`--target docker`)";
+    let reason = format!(
+        "the agents run as processes, and this needs containers ({})",
+        UserOption::Target.with("docker")
+    );
     Err(DockerErrorKind::NotPermitted.error(action, object, reason))
 }
 

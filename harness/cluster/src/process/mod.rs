@@ -19,6 +19,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use rehearse_nomad::environment::Environment;
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::spec::{Arch, ClusterSpec};
 use rehearse_nomad::target::Capability;
 use tokio::sync::broadcast;
@@ -121,7 +122,8 @@ impl ProcessRuntime {
         {
             if spec.data_size.is_some() {
                 return Err(format!(
-                    "data of a fixed size (`--data-size`), because {why}"
+                    "data of a fixed size ({}), because {why}",
+                    UserOption::DataSize
                 ));
             }
             spec.all_faults = false;
@@ -137,7 +139,10 @@ impl ProcessRuntime {
         shared: bool,
     ) -> Option<String> {
         if capability == Capability::RestartEngine {
-            let reason = "the agents run as processes, so there is no engine to restart (use `--target docker`)";
+            let reason = format!(
+                "the agents run as processes, so there is no engine to restart (use {})",
+                UserOption::Target.with("docker")
+            );
             return Some(reason.to_owned());
         }
         if !shared || !needs_namespaces(capability) {
@@ -145,10 +150,16 @@ impl ProcessRuntime {
         }
         let remedy = match self.lacks_namespaces().await {
             Some(why) => {
-                format!("separate ones are not possible here: {why}; use `--target docker`")
+                format!(
+                    "separate ones are not possible here: {why}; use {}",
+                    UserOption::Target.with("docker")
+                )
             }
             None => {
-                "use `rehearse run` without `--cluster`, which gives each agent its own".to_owned()
+                format!(
+                    "use `rehearse run` without {}, which gives each agent its own",
+                    UserOption::Cluster
+                )
             }
         };
         Some(format!(

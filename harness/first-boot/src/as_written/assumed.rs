@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
+use rehearse_nomad::remedy::UserOption;
 
 use super::FinishedBoot;
 use super::agent::BootedAgent;
@@ -96,7 +97,7 @@ impl super::ConfigurationBoot {
             finding.text = rehearse_nomad::escape::line(&format!("{count} {what}: {list}"));
             if is_testable {
                 finding = finding
-                    .with_remedy(" (", "`--real-packages` tests that")
+                    .with_remedy(" (", format!("{} tests that", UserOption::RealPackages))
                     .followed_by(")");
             }
             findings.push(finding);

@@ -37,6 +37,7 @@ use rehearse_cluster::engine::companion::CompanionError;
 use rehearse_cluster::local::{ClusterRecord, UpError};
 use rehearse_hcl::source::Site;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::spec::AgentName;
 use rehearse_plan::aws::{
@@ -192,7 +193,10 @@ impl ConfigurationBoot {
             doubt_of_lint: None,
             unknown_images: unknown_images.clone(),
             has_network_acls: kinds.any(|kind| kind.contains("network_acl")),
-            consul: Consul::LeftOut("it needs real Nomad, and no `--no-consul`".to_owned()),
+            consul: Consul::LeftOut(format!(
+                "it needs real Nomad, and no {}",
+                UserOption::NoConsul
+            )),
             consul_servers,
             agents,
             defined_names: network::defined_names(configuration),

@@ -1,6 +1,7 @@
 //! Decides what the obstacles to joining mean for the verdict.
 
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::spec::{Adoption, CloudJoin};
 use rehearse_plan::aws::consul_join_problems;
 use rehearse_plan::lint::{self, JoinObstacle, JoinObstacleKind};
@@ -64,7 +65,10 @@ impl ClusterDraft<'_> {
             if let Some((list, _)) = self.aws.assumed.first()
                 && obstacle.kind == JoinObstacleKind::ServerCount
             {
-                doubt = Some(format!("the real length of a list (`--assume {list}=...`)"));
+                doubt = Some(format!(
+                    "the real length of a list ({})",
+                    UserOption::Assume.with(format!("{list}=..."))
+                ));
                 continue;
             }
             if self.is_certain(obstacle, machines.is_ok() && own.is_none()) {
@@ -78,7 +82,8 @@ impl ClusterDraft<'_> {
         if let Err(problem) = machines {
             return Ok(problem.clone());
         }
-        let doubt = doubt.unwrap_or_else(|| "a server that `--leave-out` names".to_owned());
+        let doubt =
+            doubt.unwrap_or_else(|| format!("a server that {} names", UserOption::LeaveOut));
         Ok(unknown_images.weigh(listed(obstacles).excused_by(Some(doubt))))
     }
 
@@ -122,13 +127,15 @@ fn listed(obstacles: &[JoinObstacle]) -> RunFinding {
     all.at_all(findings.flat_map(|finding| &finding.places))
 }
 
-fn hint(kind: JoinObstacleKind) -> &'static str {
-    match kind {
+fn hint(kind: JoinObstacleKind) -> String {
+    let hint = match kind {
         JoinObstacleKind::Address | JoinObstacleKind::Search => {
-            "rehearse up --from DIR --static-join    # uses the servers' addresses instead"
+            let boot = UserOption::From.with("DIR").in_command("up");
+            return format!("{boot} --static-join    # uses the servers' addresses instead");
         }
         JoinObstacleKind::ClosedPort => "allow that port in the security groups",
         JoinObstacleKind::ServerCount => "set `bootstrap_expect` to the number of servers",
         JoinObstacleKind::Region => "set the same `region` on servers and clients",
-    }
+    };
+    hint.to_owned()
 }

@@ -16,6 +16,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::spec::{Adoption, ClusterSpec, Role, Substitution};
 use rehearse_plan::aws::{
@@ -340,7 +341,8 @@ impl<'a> ClusterDraft<'a> {
         adoption.version = version.map(|(version, site)| Substitution {
             key: "Nomad's version".to_owned(),
             why: format!(
-                "this machine has another version (use `--nomad-version {version}` for the same one)"
+                "this machine has another version (use {} for the same one)",
+                UserOption::NomadVersion.with(&version)
             ),
             theirs: Some(version.to_string()),
             ours: None,

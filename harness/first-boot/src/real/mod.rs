@@ -7,6 +7,7 @@ use rehearse_cluster::docker::archive::ArchiveMember;
 use rehearse_cluster::engine::ProgramProvider;
 use rehearse_cluster::engine::gateway::PackageGateway;
 use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::spec::Arch;
 use rehearse_plan::aws::AwsCluster;
 
@@ -37,10 +38,11 @@ const WRAPPED: [&str; 9] = [
 #[non_exhaustive]
 pub enum NoDistribution {
     #[error(
-        "`--real-packages` has no image for the system of `{0}`: name one of Debian, Ubuntu or Amazon Linux 2023, e.g. with `--boot-image ubuntu:24.04`"
+        "{option} has no image for the system of `{0}`: name one of Debian, Ubuntu or Amazon Linux 2023, e.g. with `--boot-image ubuntu:24.04`",
+        option = UserOption::RealPackages
     )]
     Unknown(String),
-    #[error("`--real-packages`: {0}")]
+    #[error("{option}: {0}", option = UserOption::RealPackages)]
     NoImage(String),
 }
 

@@ -2,8 +2,8 @@
 
 use rehearse_nomad::accept::ConcernKind;
 use rehearse_nomad::companion::Product;
-use rehearse_nomad::escape;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject};
+use rehearse_nomad::remedy::{Remedy, UserOption};
 
 /// The topic of tasks whose programs did not run.
 pub const STAND_INS: &str = "tasks work, although stand-ins ran in their place";
@@ -68,25 +68,20 @@ pub enum Assumption {
 /// How the user replaces an assumption by the truth.
 enum Supply {
     /// With this option, the run tests it.
-    Test(String),
+    Test(Remedy),
     /// No run can test it, so the user confirms it with this value of `--fact`.
     Confirm(String),
     /// There is no option to suggest.
     Nothing,
 }
 
-/// Returns an option as it must be typed.
-fn option(name: &str, value: &str) -> String {
-    format!("--{name} {}", escape::shell(value))
-}
-
-fn vault_secret(path: &str) -> String {
-    option("vault-secret", &format!("{path}:KEY=VALUE"))
+fn vault_secret(path: &str) -> Remedy {
+    UserOption::VaultSecret.with_quoted(format!("{path}:KEY=VALUE"))
 }
 
 /// Returns the option that fills a path or a host volume of the clients.
-pub(super) fn client_files(target: &str) -> String {
-    option("client-files", &format!("{target}=PATH"))
+pub(super) fn client_files(target: &str) -> Remedy {
+    UserOption::ClientFiles.with_quoted(format!("{target}=PATH"))
 }
 
 /// Returns a constraint as a value of `--fact`, with `gap` around its operator.
@@ -104,7 +99,7 @@ impl Assumption {
             Self::Enterprise => ("production runs Nomad Enterprise".into(), Confirm("enterprise".into())),
             Self::Hcl1 => ("you submit this file with `-hcl1`, to Nomad 1.8 or older".into(), Confirm("hcl1".into())),
             Self::Rendered => ("the `[[ ]]` in this file need no rendering".into(), Confirm("rendered".into())),
-            Self::Region(name) => (format!("production is the region `{name}`"), Test(option("region", name))),
+            Self::Region(name) => (format!("production is the region `{name}`"), Test(UserOption::Region.with_quoted(name))),
             Self::Namespace(name) => (format!("the namespace `{name}` exists"), Confirm(format!("namespace={name}"))),
             Self::Datacenter(name) => (format!("there are clients in the datacenter `{name}`"), Confirm(format!("datacenter={name}"))),
             Self::NodePool(name) => (format!("there are clients in the node pool `{name}`"), Confirm(format!("node-pool={name}"))),
@@ -112,7 +107,7 @@ impl Assumption {
                 format!("there are clients with `{}`", format!("{attribute} {operator} {value}").trim()),
                 Confirm(constraint_fact([attribute, operator, value], if operator.contains(char::is_alphabetic) { " " } else { "" })),
             ),
-            Self::Clients(count) => (format!("{count} clients can run this group, one for each instance"), Test(format!("--clients {count}"))),
+            Self::Clients(count) => (format!("{count} clients can run this group, one for each instance"), Test(UserOption::Clients.with(count))),
             Self::Size(name, amount) => (format!("clients have room for `{name} = {amount}`"), Confirm(format!("{name}={amount}"))),
             Self::FreePort(port) => (format!("enough clients have port {port} free"), Confirm(format!("free-port={port}"))),
             Self::SeparateJobs(id) => (format!("the jobs called `{id}` are for different clusters, so that neither replaces the other"), Confirm(format!("separate-jobs={id}"))),
@@ -123,28 +118,28 @@ impl Assumption {
             Self::Login(user) => (format!("the registry lets clients log in as `{user}`"), Confirm(format!("login={user}"))),
             Self::ImageArch([image, wanted, ran]) => (format!("`{image}` works on {wanted}, although this engine ran its image for {ran}"), Confirm(format!("image={image}"))),
             Self::HostPath(path) => (format!("clients have `{path}`, and let tasks use it"), Confirm(format!("path={path}"))),
-            Self::HostVolume(name) => (format!("a client has the host volume `{name}`"), Test(option("host-volume", &format!("{name}=CLIENTS")))),
+            Self::HostVolume(name) => (format!("a client has the host volume `{name}`"), Test(UserOption::HostVolume.with_quoted(format!("{name}=CLIENTS")))),
             Self::Storage(name) => (format!("the volume `{name}` exists, and clients can mount it"), Confirm(format!("volume={name}"))),
             Self::Exec => ("this task also works as `exec` runs it: without root, in a chroot, and within its `memory`".into(), Confirm("exec".into())),
             Self::Chroot(path) => (format!("the clients' `chroot_env` has `{path}`, which `exec` does not see by default"), Confirm(format!("chroot={path}"))),
             Self::User(name) => (format!("clients have the user `{name}`, and let tasks run as it"), Confirm(format!("user={name}"))),
             Self::Owner(id) => (format!("the task may read a file that belongs to ID {id}"), Confirm(format!("owner={id}"))),
             Self::Program(why) => (format!("this task works, although a stand-in ran in place of {why}"), Nothing),
-            Self::Download => ("this artifact can be downloaded, and has what the task needs".into(), Test("--pull missing".into())),
+            Self::Download => ("this artifact can be downloaded, and has what the task needs".into(), Test(UserOption::Pull.with("missing"))),
             Self::WithheldDownload => ("this artifact can be downloaded with real values in place of its placeholders, and has what the task needs".into(), Nothing),
             Self::Check(name) => (format!("this check of `{name}` passes as it is written"), Confirm(format!("check={name}"))),
             Self::Connect => ("Consul Connect works, and its intentions allow these connections".into(), Confirm("connect".into())),
-            Self::Consul => ("production has Consul, which this needs".into(), Test("--consul".into())),
+            Self::Consul => ("production has Consul, which this needs".into(), Test(UserOption::Consul.into())),
             Self::ConsulToken => ("clients have `template.use_client_consul_token`, or give this task a Consul identity: from Nomad 2.0.4 on, its template cannot read a Consul with ACLs otherwise".into(), Confirm("consul-token".into())),
-            Self::Vault => ("production has Vault, with the secrets of this task".into(), Test("--vault".into())),
+            Self::Vault => ("production has Vault, with the secrets of this task".into(), Test(UserOption::Vault.into())),
             Self::VaultRole(name) => (format!("Vault has the role `{name}`, with which this task may log in and read its secrets"), Confirm(format!("vault-role={name}"))),
             Self::VaultEngine(path) => (format!("Vault responds to a request to `{path}`"), Confirm(format!("vault-path={path}"))),
-            Self::NotSimulated(what) => (format!("the job also works with {what}"), Test("--engine binary --nomad-binary PATH".into())),
-            Self::JobVariable(name, _) => (format!("the variable `{name}` gets a value"), Test(option("job-var", &format!("{name}=VALUE")))),
-            Self::Variable(path) => (format!("the Nomad variable `{path}` has the keys that this template reads"), Test(option("nomad-var", &format!("{path}:KEY=VALUE")))),
+            Self::NotSimulated(what) => (format!("the job also works with {what}"), Test(UserOption::Engine.with("binary --nomad-binary PATH"))),
+            Self::JobVariable(name, _) => (format!("the variable `{name}` gets a value"), Test(UserOption::JobVar.with_quoted(format!("{name}=VALUE")))),
+            Self::Variable(path) => (format!("the Nomad variable `{path}` has the keys that this template reads"), Test(UserOption::NomadVar.with_quoted(format!("{path}:KEY=VALUE")))),
             Self::Secret(path) => (format!("the secret `{path}` has the keys that this template reads"), Test(vault_secret(path))),
-            Self::Key(key) => (format!("Consul has the key `{key}`"), Test(option("consul-key", &format!("{key}=VALUE")))),
-            Self::Policy(job, path) => (format!("an ACL policy lets this task read `{path}`"), Test(option("acl-policy", &format!("{job}=FILE")))),
+            Self::Key(key) => (format!("Consul has the key `{key}`"), Test(UserOption::ConsulKey.with_quoted(format!("{key}=VALUE")))),
+            Self::Policy(job, path) => (format!("an ACL policy lets this task read `{path}`"), Test(UserOption::AclPolicy.with_quoted(format!("{job}=FILE")))),
             Self::Service(name) => (format!("another job registers the service `{name}`"), Confirm(format!("service={name}"))),
         }
     }
@@ -155,7 +150,7 @@ impl Assumption {
     }
 
     /// Returns the option that gives a task the real thing.
-    pub(super) fn option(&self) -> Option<String> {
+    pub(super) fn option(&self) -> Option<Remedy> {
         match (self, self.describe().1) {
             // A copy cannot replace the client's whole disk.
             (Self::HostPath(path), _) if path == "/" => None,
@@ -199,19 +194,20 @@ impl Assumption {
 
     /// Returns what all assumptions of its kind say. There are at most nine kinds.
     #[rustfmt::skip]
-    fn topic(&self) -> &'static str {
+    fn topic(&self) -> String {
         use Assumption::*;
-        match self {
+        let topic = match self {
             Program(_) => STAND_INS,
             Constraint([attribute, operator, _]) if super::constraints::names_one_machine(attribute, operator) => "jobs that are pinned to one machine may be down while it is drained",
             Enterprise | Region(_) | Namespace(_) | Datacenter(_) | NodePool(_) | Constraint(_) | Clients(_) | Size(..) | SeparateJobs(_) => "the cluster has the namespaces and clients that the jobs ask for",
             FreePort(_) | Network(_) | Dns | Route(_) | Connect | Service(_) => "networks, Connect and services of other jobs work",
             HostPath(_) | HostVolume(_) | Storage(_) => "volumes and directories exist",
-            Consul | Vault => "what was mocked also works with Consul and Vault (`--consul`, `--vault`)",
-            JobVariable(..) => "variables of the files get values (`--job-var`)",
-            Variable(_) | Secret(_) | Key(_) | ConsulToken | Policy(..) | VaultRole(_) | VaultEngine(_) => "templates get their values (`--nomad-var`, `--vault-secret`, `--consul-key`, `--acl-policy`)",
+            Consul | Vault => &format!("what was mocked also works with Consul and Vault ({}, {})", UserOption::Consul, UserOption::Vault),
+            JobVariable(..) => &format!("variables of the files get values ({})", UserOption::JobVar),
+            Variable(_) | Secret(_) | Key(_) | ConsulToken | Policy(..) | VaultRole(_) | VaultEngine(_) => &format!("templates get their values ({}, {}, {}, {})", UserOption::NomadVar, UserOption::VaultSecret, UserOption::ConsulKey, UserOption::AclPolicy),
             Hcl1 | Rendered | DockerOption(_) | Login(_) | ImageArch(_) | Exec | Chroot(_) | User(_) | Owner(_) | Check(_) | Download | WithheldDownload | NotSimulated(_) => "settings and downloads that were left out work",
-        }
+        };
+        topic.to_owned()
     }
 
     /// Returns the finding that a job has not run as it is, if that is what this means. A mock is such a stand-in,
@@ -225,15 +221,15 @@ impl Assumption {
                     .about(RunFindingSubject::Topic(STAND_INS.to_owned()));
                 return Some(ConcernKind::StandIn.of(job).with(finding));
             }
-            Self::Consul => (Product::Consul, "--consul", "--no-consul"),
-            Self::Vault => (Product::Vault, "--vault", "--no-vault"),
+            Self::Consul => (Product::Consul, UserOption::Consul, UserOption::NoConsul),
+            Self::Vault => (Product::Vault, UserOption::Vault, UserOption::NoVault),
             _ => return None,
         };
         if chosen.contains(&product) {
             return None;
         }
 
-        let remedy = format!("Start the cluster with `{real}`, or choose the mock with `{mock}`");
+        let remedy = format!("Start the cluster with {real}, or choose the mock with {mock}");
         let finding = RunFindingKind::Unproven
             .with(format!("a mock ran in place of {product}"))
             .naming(place)
@@ -244,7 +240,7 @@ impl Assumption {
     /// Returns the assumption, its place, and the option that supplies it.
     pub fn finding(&self, place: &str) -> RunFinding {
         let (statement, supply) = self.describe();
-        let topic = RunFindingSubject::Topic(self.topic().to_owned());
+        let topic = RunFindingSubject::Topic(self.topic());
         let mut finding = RunFindingKind::Assumed
             .with(statement)
             .naming(place)
@@ -253,9 +249,9 @@ impl Assumption {
             .subjects
             .extend(self.confirmation().map(RunFindingSubject::Fact));
         let remedy = match supply {
-            Supply::Confirm(fact) => format!("If so, add `--fact {}`", escape::shell(&fact)),
+            Supply::Confirm(fact) => format!("If so, add {}", UserOption::Fact.with_quoted(fact)),
             Supply::Nothing => return finding,
-            Supply::Test(option) => format!("To test it, add `{option}`"),
+            Supply::Test(option) => format!("To test it, add {option}"),
         };
         finding.with_remedy(". ", remedy)
     }

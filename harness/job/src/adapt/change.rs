@@ -1,5 +1,7 @@
 //! The types of changes to a job. [`Changes`] has no way to record one without its type.
 
+use rehearse_nomad::remedy::Remedy;
+
 use super::{Assumption, JobDifference, JobSettingPath};
 
 /// What a change means for a verdict.
@@ -10,7 +12,7 @@ pub enum ChangeKind {
     /// The job works only if this is true in production.
     Assumption(Assumption),
     /// A task gets an empty volume. This option fills it, if there is one.
-    EmptyVolume(Option<String>),
+    EmptyVolume(Option<Remedy>),
     /// It looks wrong, but Nomad runs the job.
     Warning,
     /// The job can work on no cluster, or contradicts what the user gave.
@@ -82,7 +84,7 @@ impl Changes {
     pub(super) fn empty_volume(
         &mut self,
         setting_path: JobSettingPath,
-        option: Option<String>,
+        option: Option<Remedy>,
         what: String,
     ) {
         self.add(ChangeKind::EmptyVolume(option), setting_path, what, None);

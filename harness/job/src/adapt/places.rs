@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use rehearse_jobspec::constraint::matches_datacenter;
 use rehearse_jobspec::types::{Constraint, Node};
 use rehearse_nomad::client::DEFAULT_NAMESPACE;
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::target::AgentInfo;
 use serde_json::{Value, json};
 
@@ -84,7 +85,10 @@ fn fit_namespace(job: &mut Value, features: &ClusterFeatures, changes: &mut Chan
     }
 
     if let Some(other) = queries::namespace_of_consul_services(job, features) {
-        let why = "without `--consul`, it finds its Consul services only there";
+        let why = format!(
+            "without {}, it finds its Consul services only there",
+            UserOption::Consul
+        );
         changes.harmless("", format!("it runs in the namespace `{other}`: {why}"));
         job["Namespace"] = json!(other);
     }

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use rehearse_jobspec::template::{self, Call};
 use rehearse_jobspec::types::Template;
 use rehearse_nomad::client::DEFAULT_NAMESPACE;
+use rehearse_nomad::remedy::UserOption;
 use serde_json::Value;
 
 use super::template_data::{known_env, service_name};
@@ -449,7 +450,8 @@ fn warn_of_other_namespaces(job: &mut FittedJob, catalog: &BTreeMap<String, BTre
     for (setting_path, name) in wanted_consul_services(&job.written, here) {
         if catalog.get(&name).is_some_and(|all| !all.contains(here)) {
             let why = format!(
-                "the service `{name}` is in another namespace, where it is found only with `--consul`"
+                "the service `{name}` is in another namespace, where it is found only with {}",
+                UserOption::Consul
             );
             job.changes.warn(setting_path, why);
         }

@@ -4,9 +4,9 @@
 //! How many instances fit on a node is left to Nomad's scheduler: see `room.rs`.
 
 use rehearse_nomad::client::DEFAULT_NAMESPACE;
-use rehearse_nomad::escape;
 use rehearse_nomad::lists::counted;
 use rehearse_nomad::lists::{first_few, quoted};
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::twin::{NodeGroup, OriginalCluster, Twin};
 use serde_json::Value;
 
@@ -98,8 +98,8 @@ fn check_namespace(
 fn remedy(fact: Option<String>) -> String {
     let advice = |fact: String| {
         format!(
-            ". If that will change, add `--fact {}`",
-            escape::shell(&fact)
+            ". If that will change, add {}",
+            UserOption::Fact.with_quoted(fact)
         )
     };
     fact.map(advice).unwrap_or_default()

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_nomad::remedy::UserOption;
 use serde_json::{Value, json};
 
 use super::{Assumption, Changes, ClusterFeatures, JobSettingPath};
@@ -66,7 +67,10 @@ pub(super) fn fit(
             changes.assume(
                 setting_path.with_text(word),
                 Assumption::Consul,
-                format!("{what}, because there is no Consul here (`--consul` adds it)"),
+                format!(
+                    "{what}, because there is no Consul here ({} adds it)",
+                    UserOption::Consul
+                ),
             );
         }
     }

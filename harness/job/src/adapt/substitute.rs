@@ -1,6 +1,7 @@
 //! What a task gets here in place of the real thing. If it then does not start, that says nothing about its job.
 
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
+use rehearse_nomad::remedy::UserOption;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -65,7 +66,7 @@ impl Substitute {
         let text = format!("it works only if {}", fact.statement());
         let mut finding = RunFindingKind::Substitute.with(text);
         if let Some(option) = fact.option() {
-            finding = finding.with_remedy(". ", format!("To test it, add `{option}`"));
+            finding = finding.with_remedy(". ", format!("To test it, add {option}"));
         }
         Self::for_programs(finding)
     }
@@ -83,9 +84,9 @@ impl Substitute {
         };
         let host = name.unwrap_or("HOST");
         let remedy = format!(
-            "A cluster that is started with `--allow-host {}` reaches the real host. For `job test`, \
+            "A cluster that is started with {} reaches the real host. For `job test`, \
              `supporting_job \"FILE\" {{ hosts = {{ \"{host}\" = \"SERVICE\" }} }}` in rehearse.hcl starts a substitute",
-            rehearse_nomad::escape::shell(host)
+            UserOption::AllowHost.with_quoted(host)
         );
         Self::for_programs(
             RunFindingKind::Substitute
@@ -172,7 +173,7 @@ impl JobChange {
             .with(text)
             .naming(outline.place(&self.spot));
         if let Some(option) = option {
-            finding = finding.with_remedy(". ", format!("To test it, add `{option}`"));
+            finding = finding.with_remedy(". ", format!("To test it, add {option}"));
         }
         let owner = match self.kind {
             // The other tasks may need its program.

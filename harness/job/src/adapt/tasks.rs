@@ -6,6 +6,7 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 use rehearse_hcl::nearest;
 use rehearse_jobspec::types::Template;
+use rehearse_nomad::remedy::UserOption;
 use serde_json::{Value, json};
 
 use super::containers::NETWORK_TASK;
@@ -148,7 +149,10 @@ fn obstacle(
     if let Some(program) = missing {
         return Some((
             "config.command",
-            format!("clients do not have `{program}` (`--base-image` adds programs)"),
+            format!(
+                "clients do not have `{program}` ({} adds programs)",
+                UserOption::BaseImage
+            ),
         ));
     }
     // A program without a container uses the files of its client, where no volume can be added.

@@ -82,16 +82,15 @@ pub(super) fn fit(
             let Some(new) = replacement(call, &template, features) else {
                 continue;
             };
+            let (new, answer) = match new {
+                Replacement::AsksNomad(new) => (new, "asks Nomad"),
+                Replacement::Mock(new) => (new, "gets a mock response"),
+            };
             template
                 .embedded_tmpl
                 .replace_range(call.span.clone(), &new);
             let function = call.function.as_str();
             let path = call.arguments.first().cloned().unwrap_or_default();
-            let answer = if new.starts_with("nomadService") {
-                "asks Nomad"
-            } else {
-                "gets a mock response"
-            };
             let what = format!("`{function} \"{path}\"` in a template: {answer}");
             let fact = match function {
                 "secret" | "secrets" | "pkiCert" if features.has_vault() => {
@@ -154,8 +153,18 @@ fn parse_json_call(answer: &Value) -> String {
     format!("parseJSON {}", go_string(&answer.to_string()))
 }
 
-/// Returns the text that replaces a call; `None` if the call stays.
-fn replacement(call: &Call, template: &Template, features: &ClusterFeatures) -> Option<String> {
+/// The text that takes the place of a call.
+enum Replacement {
+    AsksNomad(String),
+    Mock(String),
+}
+
+/// Returns `None` if the call stays.
+fn replacement(
+    call: &Call,
+    template: &Template,
+    features: &ClusterFeatures,
+) -> Option<Replacement> {
     const EMPTY_LIST: &str = "parseJSON \"[]\"";
     let is_answered = match call.function.as_str() {
         // More arguments make it a write, e.g. for a certificate. Vault has only key/value stores here.
@@ -166,21 +175,23 @@ fn replacement(call: &Call, template: &Template, features: &ClusterFeatures) -> 
     if is_answered {
         return None;
     }
-    Some(match call.function.as_str() {
+    let mock = match call.function.as_str() {
         "secret" | "pkiCert" => made_up_secret(call),
         "key" => go_string(&made_up_key(call, template)),
         "keyOrDefault" => written_argument(call, template, 1)
             .unwrap_or("\"\"")
             .to_owned(),
         "keyExists" | "keyExistsGet" => "false".to_owned(),
-        "service" => {
-            nomad_service_call(call, template, features).unwrap_or_else(|| EMPTY_LIST.to_owned())
-        }
+        "service" => match nomad_service_call(call, template, features) {
+            Some(new) => return Some(Replacement::AsksNomad(new)),
+            None => EMPTY_LIST.to_owned(),
+        },
         "nomadVar" | "nomadService" | "nomadServices" | "nomadVarExists" | "nomadVarList"
         | "nomadVarListSafe" => return None,
         "node" => parse_json_call(&call.answer),
         _ => EMPTY_LIST.to_owned(),
-    })
+    };
+    Some(Replacement::Mock(mock))
 }
 
 /// Returns the call of `nomadService` that replaces one of `service`, if that is possible.

@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::spec::{FIRST_CLOSED_PORT, HTTP_PORT, RPC_PORT, SERF_PORT};
 use rehearse_nomad::spelling::suggest;
 use serde_json::{Value, json};
@@ -170,7 +171,8 @@ impl JobsOnCluster {
                     let name = text(service, "Name").to_owned();
                     let what = format!(
                         "service `{name}`: its checks are left out, because ports from {FIRST_CLOSED_PORT} on \
-                         cannot be reached without `--job-network open`"
+                         cannot be reached without {}",
+                        UserOption::JobNetwork.with("open")
                     );
                     changes.assume(setting_path.clone(), Assumption::Check(name), what);
                     remove_fields(service, &["Checks"]);

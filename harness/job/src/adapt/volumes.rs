@@ -5,6 +5,7 @@
 use std::borrow::Cow;
 
 use rehearse_nomad::agent_config::place_of_copy;
+use rehearse_nomad::remedy::UserOption;
 use rehearse_tools::docker::{SHARED_VOLUME, SUBSTITUTE_VOLUME};
 use serde_json::{Value, json};
 
@@ -141,7 +142,10 @@ fn note_missing(
                 &source,
                 features.volumes.keys().map(String::as_str),
             );
-            changes.mistake(setting_path.join("source"), format!("none of your clients has the host volume `{source}`{hint}. If you create it later, add `--host-volume {source}=CLIENTS`"));
+            changes.mistake(setting_path.join("source"), format!(
+                "none of your clients has the host volume `{source}`{hint}. If you create it later, add {}",
+                UserOption::HostVolume.with(format!("{source}=CLIENTS"))
+            ));
         } else {
             changes.assume(setting_path.join("source"), fact, "");
         }
@@ -180,7 +184,8 @@ pub(super) fn bind_to_clients(
             continue;
         }
         let what = format!(
-            "host volume `{source}`: on {clients} (`--host-volume {source}=CLIENTS` changes that)"
+            "host volume `{source}`: on {clients} ({} changes that)",
+            UserOption::HostVolume.with(format!("{source}=CLIENTS"))
         );
         changes.harmless(text(group, "Name"), what);
         let constraint = json!({ "LTarget": "${node.unique.name}", "Operand": "set_contains_any", "RTarget": clients });

@@ -2,6 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::remedy::UserOption;
+
 /// A function that a target may support. Scenarios that need a missing one are skipped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -98,44 +100,50 @@ impl Capability {
         Self::Snapshot,
     ];
 
-    /// Returns the command that enables it, if it depends on an option.
-    pub fn how_to_enable(self) -> Option<&'static str> {
-        match self {
-            Self::Consul => Some("rehearse run --consul, with real Nomad"),
-            Self::Vault => Some("rehearse run --vault, with real Nomad"),
-            Self::KeepTasks => Some("a new cluster on this machine, without --from"),
-            Self::AddClient => Some(
-                "a new cluster on this machine with one region, without --from, --data-size or --snapshot",
-            ),
-            Self::RealNomad => Some("rehearse run --nomad-binary PATH"),
-            Self::ClientState => {
-                Some("a local cluster with `--engine binary` or `--engine release`")
-            }
-            Self::Snapshot => {
-                Some("nomad operator snapshot save FILE, and rehearse run --snapshot FILE")
-            }
-            Self::Fill => Some("rehearse up --data-size 1GiB"),
-            Self::RestartEngine => Some(
-                "rehearse run --restart-engine-with 'sudo systemctl restart docker', which stops \
-                    all containers of that engine",
-            ),
-            Self::Upgrade => Some("rehearse run --upgrade-to VERSION or PATH"),
-            Self::Federation => Some(
-                "rehearse up --region east,west, with real Nomad: simulated agents support one region",
-            ),
-            Self::Clock => {
-                Some("rehearse run --engine simulator: only simulated agents have separate clocks")
-            }
-            Self::Readdress | Self::Ec2 => {
-                Some("rehearse run --target process, where every local address is free")
-            }
-            _ => None,
-        }
-    }
-
     /// Returns its name in scenarios and messages, e.g. `stop-start`.
     pub fn word(self) -> String {
         let word = serde_json::to_value(self).unwrap_or_default();
         word.as_str().unwrap_or_default().to_owned()
+    }
+
+    /// Returns the command that enables it, if it depends on an option.
+    pub fn how_to_enable(self) -> Option<String> {
+        use UserOption::{Consul, DataSize, Engine, NomadBinary, Region, Target, UpgradeTo, Vault};
+        Some(match self {
+            Self::Consul => Consul.in_command("run") + ", with real Nomad",
+            Self::Vault => Vault.in_command("run") + ", with real Nomad",
+            Self::KeepTasks => "a new cluster on this machine, without --from".to_owned(),
+            Self::AddClient => {
+                "a new cluster on this machine with one region, without --from, --data-size or --snapshot".to_owned()
+            }
+            Self::RealNomad => NomadBinary.with("PATH").in_command("run"),
+            Self::ClientState => format!(
+                "a local cluster with {} or {}",
+                Engine.with("binary"),
+                Engine.with("release")
+            ),
+            Self::Snapshot => {
+                "nomad operator snapshot save FILE, and rehearse run --snapshot FILE".to_owned()
+            }
+            Self::Fill => DataSize.with("1GiB").in_command("up"),
+            Self::RestartEngine => {
+                "rehearse run --restart-engine-with 'sudo systemctl restart docker', which stops \
+                    all containers of that engine"
+                    .to_owned()
+            }
+            Self::Upgrade => UpgradeTo.with("VERSION").in_command("run") + " or PATH",
+            Self::Federation => {
+                Region.with("east,west").in_command("up")
+                    + ", with real Nomad: simulated agents support one region"
+            }
+            Self::Clock => {
+                Engine.with("simulator").in_command("run")
+                    + ": only simulated agents have separate clocks"
+            }
+            Self::Readdress | Self::Ec2 => {
+                Target.with("process").in_command("run") + ", where every local address is free"
+            }
+            _ => return None,
+        })
     }
 }

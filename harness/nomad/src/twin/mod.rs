@@ -33,6 +33,7 @@ use self::settings::AgentCopy;
 use crate::client::Api;
 use crate::escape;
 use crate::lists::counted;
+use crate::remedy::UserOption;
 use crate::spec::{AgentName, ClusterSpec, DEFAULT_DATACENTER, Role};
 
 type AgentSettings = BTreeMap<AgentName, BTreeMap<String, String>>;
@@ -279,7 +280,7 @@ impl Twin {
         let why = if self.has_needs() {
             "the jobs do not need them"
         } else {
-            "raise `--clients`"
+            &format!("raise {}", UserOption::Clients)
         };
         Some(format!(
             "no client for these datacenters/pools/classes ({why}): {}",

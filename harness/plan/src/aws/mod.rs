@@ -22,6 +22,7 @@ use std::sync::OnceLock;
 use rehearse_hcl::encoding::TEXT_BYTES_MAX;
 use rehearse_hcl::source::Site;
 use rehearse_hcl::value::{Cause, Value};
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::spec::Role;
 use rehearse_terraform::{
@@ -228,7 +229,7 @@ impl AwsCluster {
         if self.machines.len() == before {
             return Err(format!("there is no machine `{wanted}`; there are {names}"));
         }
-        Ok(format!("`{wanted}` is left out (`--leave-out`)"))
+        Ok(format!("`{wanted}` is left out ({})", UserOption::LeaveOut))
     }
 
     /// Returns the machines of a role.

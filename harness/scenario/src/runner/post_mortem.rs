@@ -6,6 +6,7 @@ use rehearse_job::json::{list, text};
 use rehearse_nomad::advisories::CRASH_ON_OOM_SCORE;
 use rehearse_nomad::client::types::{AllocStub, Evaluation};
 use rehearse_nomad::client::{Api, ApiError, Query};
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::spec::Role;
 use semver::Version;
 use serde_json::Value;
@@ -72,8 +73,9 @@ pub(super) async fn obstacle(scenario: &Scenario, context: &StepContext<'_>) -> 
         if needs_cgroups && let Some(client) = failing_without_cgroups(&api, &allocations).await? {
             return Ok(Some(format!(
                 "`{client}` has no cgroups as a process here, and Nomad {} cannot start a `raw_exec` task without them \
-                 (hint: use `--target docker`)",
-                engine.version
+                 (hint: use {})",
+                engine.version,
+                UserOption::Target.with("docker")
             )));
         }
         Ok(driver_failure(&allocations).filter(|_| has_samples))

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::journal::JournalError;
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::target::Target;
 use rehearse_nomad::timeline::{TimelineEventKind, TimelineRecorder};
 
@@ -236,8 +237,9 @@ async fn why_skipped(
     }
     if let (Some(command), None) = (scenario.first_command(), &request.command_variables) {
         return Some(format!(
-            "scenario `{}` runs `{command}` on this machine (hint: rehearse run --allow-commands)",
-            scenario.name
+            "scenario `{}` runs `{command}` on this machine (hint: {})",
+            scenario.name,
+            UserOption::AllowCommands.in_command("run")
         ));
     }
     for capability in scenario.needs() {

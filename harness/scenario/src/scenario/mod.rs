@@ -22,6 +22,7 @@ mod variables;
 
 use std::collections::BTreeSet;
 
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::spec::{DataSize, Role};
 use rehearse_nomad::target::{Capability, Target};
 use rehearse_nomad::time_scale::TimeScale;
@@ -47,8 +48,11 @@ pub use variables::ScenarioVariable;
 /// The ending of a script's file name.
 pub const ENDING: &str = ".scenario.hcl";
 
-/// The hint for a scenario that simulated agents cannot run.
-pub(crate) const USE_NOMAD: &str = "hint: run it on real Nomad, with --nomad-binary PATH";
+/// Returns the hint for a run that needs more than simulated agents.
+pub(crate) fn use_nomad() -> String {
+    let binary = UserOption::NomadBinary.with("PATH").in_hint();
+    format!("hint: run it on real Nomad, with {binary}")
+}
 
 /// A scenario.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -200,7 +204,10 @@ impl Scenario {
     /// completes "the scenario ...".
     pub fn not_simulated(&self) -> Option<String> {
         let (job, what) = job_file::first_not_simulated(&self.steps)?;
-        Some(format!("submits `{job}`, in which {what} ({USE_NOMAD})"))
+        Some(format!(
+            "submits `{job}`, in which {what} ({})",
+            use_nomad()
+        ))
     }
 
     /// Returns whether a version of Nomad meets its `needs`. A pre-release counts as the release that it leads to.
@@ -257,11 +264,13 @@ impl Scenario {
         let there = target.regions();
         if !self.regions.is_empty() && self.regions != there {
             return Some(format!(
-                "needs the regions `{}`; cluster `{}` has `{}` (hint: rehearse up --region {})",
+                "needs the regions `{}`; cluster `{}` has `{}` (hint: {})",
                 self.regions.join("`, `"),
                 target.name(),
                 there.join("`, `"),
-                self.regions.join(",")
+                UserOption::Region
+                    .with(self.regions.join(","))
+                    .in_command("up")
             ));
         }
         let servers = agents_per_region(target, Role::Server);

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::Target;
 use serde::Serialize;
@@ -64,7 +65,9 @@ impl ExactCluster {
             .set
             .iter()
             .find(|(key, value)| target.setting(key) != Some(value));
-        size.or(setting.map(|(key, value)| format!("`--set {key}={value}`")))
+        size.or(
+            setting.map(|(key, value)| UserOption::Set.with(format!("{key}={value}")).to_string())
+        )
     }
 }
 

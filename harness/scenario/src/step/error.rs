@@ -8,7 +8,7 @@ use rehearse_nomad::target::ControlError;
 use super::StepContext;
 use crate::failure_kind::StepFailureKind;
 use crate::pick::PickError;
-use crate::scenario::USE_NOMAD;
+use crate::scenario::use_nomad;
 
 /// The HTTP status with which simulated agents answer what they do not simulate.
 pub(super) const NOT_IMPLEMENTED: u16 = 501;
@@ -47,7 +47,7 @@ impl StepError {
     ) -> Self {
         if status == Some(NOT_IMPLEMENTED) && context.target.engine().simulated {
             context.lock().not_simulated = true;
-            let why = format!("{why} ({USE_NOMAD})");
+            let why = format!("{why} ({})", use_nomad());
             return Self::Inconclusive { why };
         }
         kind.error(why)

@@ -4,6 +4,7 @@ use std::fmt;
 
 use rehearse_nomad::lists::joined;
 use rehearse_nomad::measure;
+use rehearse_nomad::remedy::UserOption;
 use serde::Serialize;
 
 use super::time_scale::RunTimes;
@@ -65,7 +66,7 @@ impl Action for Measure {
             at_least,
         } = self;
         if context.losses.has_judged(name) {
-            return Ok(format!("`{name}` is left to `--accept`"));
+            return Ok(format!("`{name}` is left to {}", UserOption::Accept));
         }
 
         let measures = &mut context.lock().measures;

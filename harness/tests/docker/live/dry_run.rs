@@ -75,7 +75,7 @@ async fn yes_runs_only_the_steps_and_jobs_of_the_last_dry_run() {
         .await
         .unwrap();
     let agent = cluster.agent("server-1").unwrap();
-    let variables = nomad_harness::runs::nomad_variables(cluster.target(), agent.info());
+    let variables = nomad_harness::access::nomad_variables(cluster.target(), agent.info());
     let folder = sandbox.folder.path();
     let write = |name: &str, text: &str| std::fs::write(folder.join(name), text).unwrap();
     let run = async |line: &str, expected: Expected| {

@@ -10,6 +10,7 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::remedy::UserOption;
 use reqwest::header::LOCATION;
 use reqwest::redirect::Policy;
 use reqwest::{Method, Response, StatusCode, Url};
@@ -83,7 +84,7 @@ fn is_plain(url: &Url) -> bool {
 enum Unfetched {
     #[error("only GET and HEAD are sent")]
     Method,
-    #[error("`--allow-host {0}` allows it")]
+    #[error("{} allows it", UserOption::AllowHost.with(.0))]
     Host(String),
     #[error("only host names with the usual ports are asked")]
     Address,

@@ -6,6 +6,7 @@
 //! (s390x).
 
 use rehearse_nomad::advisories::{self, AdvisoryKind, is_enterprise};
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::spec::Arch;
 use semver::Version;
 
@@ -85,13 +86,21 @@ impl Unavailable {
     pub(crate) fn hint(&self) -> String {
         match self {
             Self::NoBuild { arch, .. } => format!(
-                "rehearse up --nomad-binary {arch}=PATH    # a self-compiled Nomad; or --engine simulator"
+                "{}    # a self-compiled Nomad; or {}",
+                UserOption::NomadBinary
+                    .with(format!("{arch}=PATH"))
+                    .in_command("up"),
+                UserOption::Engine.with("simulator").in_hint()
             ),
-            Self::EnterpriseOnly { last, .. } => format!("rehearse up --nomad-version {last}"),
-            Self::Withdrawn { instead, .. } => format!("rehearse up --nomad-version {instead}"),
-            Self::TooOld { .. } | Self::NoSuchVersion { .. } => {
-                format!("rehearse up --nomad-version {DEFAULT_VERSION}")
+            Self::EnterpriseOnly { last, .. } => {
+                UserOption::NomadVersion.with(last).in_command("up")
             }
+            Self::Withdrawn { instead, .. } => {
+                UserOption::NomadVersion.with(instead).in_command("up")
+            }
+            Self::TooOld { .. } | Self::NoSuchVersion { .. } => UserOption::NomadVersion
+                .with(DEFAULT_VERSION)
+                .in_command("up"),
         }
     }
 }

@@ -26,6 +26,7 @@ use std::io;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::spec::Arch;
 use semver::Version;
 
@@ -200,23 +201,26 @@ impl ReleaseError {
     /// Returns the command that fixes it, if there is one.
     pub(crate) fn hint(&self) -> Option<String> {
         const ANOTHER_KEY: &str = "curl -o key.asc https://www.hashicorp.com/.well-known/pgp-key.txt    # then --release-key key.asc";
-        const ANOTHER_MIRROR: &str = "rehearse up --releases URL    # another mirror";
+        let mirror = UserOption::Releases.with("URL").in_command("up");
+        let another_mirror = format!("{mirror}    # another mirror");
         let hint = match self {
             Self::Unavailable(unavailable) => unavailable.hint(),
-            Self::NoSuchVersion { .. } if self.is_gap_in_mirror() => ANOTHER_MIRROR.to_owned(),
-            Self::NoSuchVersion { .. } => format!("rehearse up --nomad-version {DEFAULT_VERSION}"),
+            Self::NoSuchVersion { .. } if self.is_gap_in_mirror() => another_mirror,
+            Self::NoSuchVersion { .. } => UserOption::NomadVersion
+                .with(DEFAULT_VERSION)
+                .in_command("up"),
             Self::NotBuilt { arch, .. } => format!(
-                "rehearse up --nomad-binary {arch}=PATH    # a self-compiled Nomad; or --engine simulator"
+                "{}    # a self-compiled Nomad; or {}",
+                UserOption::NomadBinary
+                    .with(format!("{arch}=PATH"))
+                    .in_command("up"),
+                UserOption::Engine.with("simulator").in_hint()
             ),
-            Self::Untrusted { source, .. } if source.is_caused_by_mirror() => {
-                ANOTHER_MIRROR.to_owned()
-            }
+            Self::Untrusted { source, .. } if source.is_caused_by_mirror() => another_mirror,
             Self::Untrusted { .. } => ANOTHER_KEY.to_owned(),
             Self::KeyFile { .. } | Self::NoKey { .. } => ANOTHER_KEY.to_owned(),
-            Self::NoSignature { .. } | Self::WrongSum { .. } => ANOTHER_MIRROR.to_owned(),
-            Self::Unpack(UnpackError::Zip { .. } | UnpackError::TooLarge { .. }) => {
-                ANOTHER_MIRROR.to_owned()
-            }
+            Self::NoSignature { .. } | Self::WrongSum { .. } => another_mirror,
+            Self::Unpack(UnpackError::Zip { .. } | UnpackError::TooLarge { .. }) => another_mirror,
             Self::Download(
                 DownloadError::Stalled { received: 1.., .. }
                 | DownloadError::Broken { received: 1.., .. },
@@ -232,7 +236,11 @@ impl ReleaseError {
                 "export SSL_CERT_FILE=PEM    # your CA's certificate".to_owned()
             }
             Self::Download(_) => {
-                "--nomad-binary PATH, or --releases MIRROR, or put `nomad` on your PATH".to_owned()
+                format!(
+                    "{}, or {}, or put `nomad` on your PATH",
+                    UserOption::NomadBinary.with("PATH").in_hint(),
+                    UserOption::Releases.with("MIRROR").in_hint()
+                )
             }
             Self::NoCache => "export XDG_CACHE_HOME=DIR".to_owned(),
             Self::Locked { .. } => return None,

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use rehearse_nomad::companion::Product;
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::spec::Arch;
 
 use super::layout::main_program;
@@ -31,11 +32,13 @@ impl Attempt<'_> {
             *installed = Some(program.await?);
         }
 
-        let refuse = |why: &str| Err(CompanionError::Unusable(why.to_owned()).into());
+        let refuse = |given: UserOption, needed: UserOption| {
+            Err(CompanionError::Unusable(format!("{given} needs {needed}")).into())
+        };
         if consul.is_none() && !request.keys.is_empty() {
-            return refuse("`--consul-key` needs `--consul`");
+            return refuse(UserOption::ConsulKey, UserOption::Consul);
         } else if vault.is_none() && !request.secrets.is_empty() {
-            return refuse("`--vault-secret` needs `--vault`");
+            return refuse(UserOption::VaultSecret, UserOption::Vault);
         } else if consul.is_none() && vault.is_none() {
             return Ok(None);
         }

@@ -4,6 +4,7 @@ use rehearse_nomad::agent_config::ConfigError;
 use rehearse_nomad::cause_of_end;
 use rehearse_nomad::client::ApiError;
 use rehearse_nomad::environment::DOCKER_SOCKET;
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::spec::{AgentName, RPC_PORT, Role, SERF_PORT, SpecError, is_closed};
 use rehearse_nomad::tls::TlsError;
 
@@ -106,7 +107,8 @@ pub enum UpError {
     Api(#[from] ApiError),
     /// Data of a fixed size need the built-in program, which the agents' image does not contain.
     #[error(
-        "`--data-size` needs the program `rehearse-agent`, which the agents' image does not contain"
+        "{} needs the program `rehearse-agent`, which the agents' image does not contain",
+        UserOption::DataSize
     )]
     NoKeeper,
     #[error("cannot block the ports that the security groups of {agent} block: {source}")]
@@ -184,10 +186,18 @@ impl UpError {
             Self::CloseNetwork(error) => error.hint(),
             Self::Unreachable(error) => Some(error.hint()),
             Self::RefusedSetting(error) => Some(error.hint()),
-            Self::Snapshot(_) => Some("--nomad-version VERSION    # or --nomad-binary PATH: what your servers run".to_owned()),
+            Self::Snapshot(_) => Some(format!(
+                "{}    # or {}: what your servers run",
+                UserOption::NomadVersion.with("VERSION").in_hint(),
+                UserOption::NomadBinary.with("PATH").in_hint()
+            )),
             Self::Emulation { hint, .. } => hint.clone(),
             Self::NoFederation { .. } => Some(
-                "rehearse up --region REGION    # or --engine binary, release, image".to_owned(),
+                format!(
+                    "{}    # or {}, release, image",
+                    UserOption::Region.with("REGION").in_command("up"),
+                    UserOption::Engine.with("binary").in_hint()
+                ),
             ),
             Self::Docker(error) => error.hint(),
             Self::Subnet(error) => error.hint(),
@@ -219,14 +229,17 @@ impl UpError {
                 ..
             } => {
                 let cause = own_cause(*code, log).unwrap_or_default();
-                let fix = hint::for_cause(&cause).map(str::to_owned);
+                let fix = hint::for_cause(&cause);
                 fix.or_else(|| (!is_ephemeral).then(|| hint::keep(cluster)))
             }
             Self::NotReady {
                 is_ephemeral: true,
                 unready,
                 ..
-            } => (!unready.hopeless).then(|| "--timeout TIME    # to wait longer".to_owned()),
+            } => (!unready.hopeless).then(|| format!(
+                "{}    # to wait longer",
+                UserOption::Timeout.with("TIME").in_hint()
+            )),
             Self::NotReady { cluster, .. } => Some(hint::keep(cluster)),
             _ => None,
         }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use rehearse_nomad::agent_config;
 use rehearse_nomad::emulation::EmulationSpeed;
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::slowness::EmulationSlowdown;
 use rehearse_nomad::spec::{Arch, CloudJoin, Role};
 
@@ -62,7 +63,10 @@ impl Attempt<'_> {
             next: engine::next_of(&supply, &self.request.engine, &programs).await?,
         };
         if self.request.engine.license.is_some() && extras.license.is_none() {
-            let note = format!("`--license` has no effect: Nomad {version} is no Enterprise build");
+            let note = format!(
+                "{} has no effect: Nomad {version} is no Enterprise build",
+                UserOption::License
+            );
             self.progress.note(note);
         }
         Ok((facts, programs, extras))

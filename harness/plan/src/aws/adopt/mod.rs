@@ -14,6 +14,7 @@ use std::path::Path;
 
 use rehearse_hcl::source::Site;
 use rehearse_hcl::value::Cause;
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::spec::{
     Adopted, AdoptedSetting, Adoption, AgentName, Filter, HTTP_PORT, RPC_PORT, Role, SERF_PORT,
     Subnet,
@@ -216,7 +217,10 @@ fn shared_problem((what, mut machines): (String, Vec<(&PlannedMachine, Site)>)) 
             1 => first.address.clone(),
             _ => without_keys(&first.address),
         };
-        line += &format!(" (`--leave-out {address}` if it runs no agent)");
+        line += &format!(
+            " ({} if it runs no agent)",
+            UserOption::LeaveOut.with(address)
+        );
     }
     line
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_nomad::remedy::UserOption;
 use rehearse_terraform::TerraformConfiguration;
 
 use crate::aws::{AwsCluster, PlannedMachine, reference};
@@ -77,8 +78,9 @@ impl AwsCluster {
         let count = clusters.len();
         *self = clusters.into_iter().next()?;
         Some(format!(
-            "of {count} separate clusters, only that of `{}` is started and judged (`--leave-out` its module or machines for the next one)",
-            self.machines.first()?.address
+            "of {count} separate clusters, only that of `{}` is started and judged ({} its module or machines for the next one)",
+            self.machines.first()?.address,
+            UserOption::LeaveOut
         ))
     }
 }

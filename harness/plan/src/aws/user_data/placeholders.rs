@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use rehearse_hcl::value::Why;
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::spec::{PLACEHOLDER, Role, public_address};
 use rehearse_terraform::{TerraformConfiguration, VariableInputs, read};
 
@@ -143,7 +144,8 @@ impl AwsCluster {
         let mut notes = Vec::new();
         for (address, value) in &self.assumed {
             notes.push(format!(
-                "AWS decides the number of machines with `{address}`: using `{value}` (set it with `--assume {address}=...`)"
+                "AWS decides the number of machines with `{address}`: using `{value}` (set it with {})",
+                UserOption::Assume.with(format!("{address}=..."))
             ));
         }
         notes

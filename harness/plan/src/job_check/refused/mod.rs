@@ -16,6 +16,7 @@ use std::collections::BTreeSet;
 use rehearse_jobspec::jobspec::releases::{self, CHANGES, NEWEST, Release};
 use rehearse_jobspec::jobspec::{self, JobFileBlock};
 use rehearse_jobspec::types::Job;
+use rehearse_nomad::remedy::UserOption;
 use semver::Version;
 
 use super::{FindingLog, JobFindingSeverity, JobFindingSubject};
@@ -73,7 +74,8 @@ impl ValidationResult {
     fn refuse_without_enterprise(&mut self, at: usize, what: &str) {
         if !self.version.build.as_str().contains("ent") {
             let message = format!(
-                "{what} needs Nomad Enterprise (to check for it, add its version: `--nomad-version {NEWEST}+ent`)"
+                "{what} needs Nomad Enterprise (to check for it, add its version: {})",
+                UserOption::NomadVersion.with(format!("{NEWEST}+ent"))
             );
             self.refuse(at, message);
         }

@@ -6,6 +6,7 @@ use rehearse_jobspec::config::hcl::{self, Block, Value};
 use rehearse_jobspec::config::values::settings_of;
 use rehearse_nomad::finding::RunFindingKind;
 use rehearse_nomad::lists::joined;
+use rehearse_nomad::remedy::UserOption;
 use rehearse_nomad::spec::Role;
 use semver::Version;
 
@@ -128,7 +129,10 @@ pub(super) async fn compare(
     if all.is_empty() {
         found.add(
             RunFindingKind::NotTested,
-            "your agents' files (`--agent-config` or `--from`)",
+            format!(
+                "your agents' files (`--agent-config` or {})",
+                UserOption::From
+            ),
         );
     }
     for agent @ UserAgentConfig { name, .. } in all {

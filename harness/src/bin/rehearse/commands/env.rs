@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::process::ExitCode;
 
 use clap::ValueEnum;
+use nomad_harness::access::{lasting_agent, nomad_variables};
 use nomad_harness::failure::Failure;
-use nomad_harness::runs::{lasting_agent, nomad_variables};
 use rehearse_cluster::local::LocalCluster;
 use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_nomad::target::{AgentInfo, Target as _};

@@ -66,7 +66,7 @@ pub async fn run(args: InjectArgs, context: &Context) -> Result<ExitCode, Failur
         Some(group) => group,
         None => AgentSelector::Named(cluster.named_with_companions(&agents)?),
     };
-    nomad_harness::runs::check_fault(&cluster, fault).await?;
+    nomad_harness::access::check_fault(&cluster, fault).await?;
     let undo = format!("rehearse heal {name}");
     let picked = match runner::inject_and_keep(&cluster, fault, &on).await {
         Ok(picked) => picked,

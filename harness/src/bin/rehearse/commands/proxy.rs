@@ -4,9 +4,9 @@ use std::ffi::OsString;
 use std::os::unix::process::ExitStatusExt as _;
 use std::process::ExitCode;
 
+use nomad_harness::access::nomad_variables;
 use nomad_harness::failure::Failure;
 use nomad_harness::proxy::ApiProxy;
-use nomad_harness::runs::nomad_variables;
 use rehearse_nomad::target::Target as _;
 
 use crate::context::Context;

@@ -6,11 +6,12 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use clap::builder::FalseyValueParser;
+use nomad_harness::access::{lasting_agent, nomad_variables};
 use nomad_harness::deploy::read_for_new_cluster;
 use nomad_harness::deploy::{self, JobStartOutcome};
 use nomad_harness::failure::Failure;
+use nomad_harness::from::differences;
 use nomad_harness::host::CallingProgram;
-use nomad_harness::runs::{differences, lasting_agent, nomad_variables};
 use nomad_harness::up;
 use rehearse_cluster::local::{ClusterRequest, JobNetwork, LocalCluster};
 use rehearse_first_boot::from_terraform::ConfigurationCoverage;
