@@ -1,7 +1,9 @@
-//! Diagnoses jobs that were started outside of a scenario.
+//! Waits for jobs that were started outside of a scenario, and diagnoses them.
 
+use std::pin::pin;
 use std::time::Duration;
 
+use rehearse_nomad::client::Api;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::target::Target;
@@ -30,6 +32,40 @@ pub struct JobsOutsideRun<'a> {
 }
 
 impl<'a> JobsOutsideRun<'a> {
+    /// Returns the result of a wait for the jobs; `None` as soon as they cannot become healthy.
+    pub async fn wait<T>(&self, waiting: impl Future<Output = T>) -> Option<T> {
+        let context = self.context();
+        let mut watcher = FailureWatcher::new(Some(self.watched.clone()));
+        watcher.start(&context).await;
+
+        let mut waiting = pin!(waiting);
+        loop {
+            if let Ok(outcome) = watcher.wait(&context, waiting.as_mut()).await {
+                return Some(outcome);
+            }
+            if !self.may_wait_for_others(&context).await {
+                return None;
+            }
+        }
+    }
+
+    /// A task may crash until a job that it needs is up. So nothing is certain while Nomad deploys another one.
+    async fn may_wait_for_others(&self, context: &StepContext<'_>) -> bool {
+        let read = |api: Api| async move { api.in_namespace("*").deployments().await };
+        let Ok(deployments) = context.agents.ask(read).await else {
+            return true;
+        };
+        deployments.iter().any(|deployment| {
+            let is_starting = deployment
+                .task_groups
+                .values()
+                .any(|group| group.placed_allocs > group.healthy_allocs + group.unhealthy_allocs);
+            is_starting
+                && !deployment.status.is_terminal()
+                && !self.watched.aims.contains(&deployment.job_id)
+        })
+    }
+
     /// Explains why the jobs are not up. They were registered `since` ago, unless they have a mistake.
     pub async fn explain_start(&self, since: Duration) -> Option<Explanation> {
         if !self.watched.mistakes.is_empty() {

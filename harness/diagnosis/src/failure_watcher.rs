@@ -2,11 +2,13 @@
 //! the result is certain.
 
 use std::collections::BTreeMap;
+use std::pin::Pin;
 use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
 use rehearse_job::adapt::NETWORK_TASK;
 use rehearse_job::healthy_deadline;
+use rehearse_nomad::client::cause::EventOfTask;
 use rehearse_nomad::client::types::{ClientStatus, DeploymentStatus};
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::poll;
@@ -117,7 +119,9 @@ impl FailureWatcher {
     }
 
     fn allocations_so_far(&self) -> Vec<ReportedAllocation> {
-        self.history.iter().flat_map(History::so_far).collect()
+        let first_version = self.watched.as_ref().map_or(0, |jobs| jobs.first_version);
+        let all = self.history.iter().flat_map(History::so_far);
+        all.filter(|alloc| alloc.version >= first_version).collect()
     }
 
     fn why_still_waiting(&self) -> Vec<RunFinding> {
@@ -168,33 +172,49 @@ impl FailureWatcher {
         context: &StepContext<'_>,
         position: StepPosition,
     ) -> Result<String, StepError> {
+        let why = "the jobs cannot become healthy, so the run does not wait longer";
         let mut playing = step.play(context, position);
-        let interval = INTERVAL.max(context.inputs.pause_between_looks());
         self.blocked_since_ms = None;
         loop {
-            tokio::select! {
-                outcome = &mut playing => return outcome,
-                () = poll::rest(interval) => {}
-            }
-            let mut look = Box::pin(self.hopeless_jobs(context));
-            let hopeless = tokio::select! {
-                outcome = &mut playing => {
-                    // It may have started a container, which it must remove.
-                    look.await;
-                    return outcome;
-                }
-                hopeless = &mut look => hopeless,
+            let hopeless = match self.wait(context, Pin::new(&mut playing)).await {
+                Ok(outcome) => return outcome,
+                Err(hopeless) => hopeless,
             };
-            let why = "the jobs cannot become healthy, so the run does not wait longer";
-            if context.spares_other_jobs(step) {
-                for job in hopeless {
-                    context.drop_job(&job, why, true, true);
-                }
-            } else if !hopeless.is_empty() {
+            if !context.spares_other_jobs(step) {
                 context
                     .recorder
                     .record(TimelineEventKind::StepFailed, None, why);
                 return Err(StepFailureKind::GivenUp.error(why.to_owned()));
+            }
+            for job in hopeless {
+                context.drop_job(&job, why, true, true);
+            }
+        }
+    }
+
+    /// Returns the result of a wait for the jobs, or else the IDs of some that cannot become healthy.
+    pub(crate) async fn wait<T>(
+        &mut self,
+        context: &StepContext<'_>,
+        mut waiting: Pin<&mut impl Future<Output = T>>,
+    ) -> Result<T, Vec<String>> {
+        let interval = INTERVAL.max(context.inputs.pause_between_looks());
+        loop {
+            tokio::select! {
+                outcome = &mut waiting => return Ok(outcome),
+                () = poll::rest(interval) => {}
+            }
+            let mut look = Box::pin(self.hopeless_jobs(context));
+            let hopeless = tokio::select! {
+                outcome = &mut waiting => {
+                    // It may have started a container, which it must remove.
+                    look.await;
+                    return Ok(outcome);
+                }
+                hopeless = &mut look => hopeless,
+            };
+            if !hopeless.is_empty() {
+                return Err(hopeless);
             }
         }
     }
@@ -356,10 +376,11 @@ impl FailureWatcher {
         let (groups, now) = (self.seen.groups(), self.seen.end_ms);
         let ready = groups.iter().flat_map(|group| group.ready_times(now));
         let settled_ms = ready.fold(0.0, f64::max);
+        let ends_at_panic = self.watched.as_ref().is_some_and(|jobs| jobs.ends_at_panic);
         let (mut stuck, mut is_starting) = (Vec::new(), false);
         for group in &groups {
             for alloc in awaited(&self.seen, group) {
-                if is_beyond_help(alloc) {
+                if is_beyond_help(alloc) || ends_at_panic && has_panicked(alloc) {
                     return vec![alloc.job.clone()];
                 }
                 let is_overdue = group.job.is_service()
@@ -475,6 +496,11 @@ fn is_beyond_help(alloc: &ReportedAllocation) -> bool {
         .start_errors()
         .any(|event| event.kind == "Failed Validation");
     is_out_of_memory || is_invalid
+}
+
+/// With other exit codes than those of a panic, a task may only be waiting for another one.
+fn has_panicked(alloc: &ReportedAllocation) -> bool {
+    alloc.events().any(EventOfTask::is_panic)
 }
 
 /// Returns whether an instance has failed although nothing else has changed since `settled_ms`.

@@ -24,6 +24,10 @@ pub struct WatchedJobs {
     pub judges_each: bool,
     /// Whether an earlier run has reported what is doubtful about all jobs, so that this one only answers for its aims.
     pub is_follow_up: bool,
+    /// A wait ignores the allocations of older versions, which may fail while they are replaced.
+    pub first_version: u64,
+    /// Whether a wait ends when a task panics, although Nomad would restart it. For the Rust programs of a test.
+    pub ends_at_panic: bool,
     /// Is told which jobs are not ready, when the run only waits for their distant `healthy_deadline`.
     pub stragglers: Option<mpsc::Sender<Vec<String>>>,
 }

@@ -168,7 +168,7 @@ impl ScenarioJobs {
             },
             judges_each: self.judges_each(),
             is_follow_up: self.is_planned() && !self.only_starts,
-            stragglers: None,
+            ..WatchedJobs::default()
         }
     }
 

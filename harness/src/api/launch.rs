@@ -1,7 +1,5 @@
 //! Starts a job, its next version or one of its children in a test, and waits for the result.
 
-use std::time::Instant;
-
 use futures::future::BoxFuture;
 use rehearse_cluster::Cluster;
 use rehearse_cluster::cluster::{ClusterInternals as _, disclose};
@@ -12,7 +10,7 @@ use rehearse_nomad::client::cause::{self, EventOfTask as _};
 use rehearse_nomad::client::types::{AllocStub, ClientStatus, DeploymentStatus, TaskState};
 use rehearse_nomad::client::{Api, ApiError, DEFAULT_NAMESPACE};
 use rehearse_nomad::directory::AgentDirectory;
-use rehearse_nomad::poll::{self, PollError, PollOutcome, eventually};
+use rehearse_nomad::poll::{PollError, PollOutcome, eventually};
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_scenario::report::Verdict;
 
@@ -84,19 +82,8 @@ async fn run(
         )));
     }
     record_origin(cluster, &adapted.fitted, file.name());
-    let servers = site.servers.in_namespace(&name.namespace);
-    let earlier = allocations_of(&servers, &name.id).await?;
     let of_job = jobs.files.secrets().with_tokens_of(site.target);
-    let start = Instant::now();
-    let outcome = tokio::select! {
-        outcome = Box::pin(jobs.run_file(&site, file, Ok(adapted.clone()), &of_job)) => outcome,
-        why = first_failure(&servers, &name.id, &earlier), if !file.programs.is_empty() => {
-            let explained = adapted.explain(&site, &secrets, start.elapsed()).await;
-            let mut text = failure_text(&id, why, explained);
-            cluster.changes().secrets.hide(&mut text);
-            return Err(failed(text));
-        }
-    };
+    let outcome = Box::pin(jobs.run_file(&site, file, Ok(adapted.clone()), &of_job)).await;
     let text = hidden(outcome.text(false));
     if outcome.verdict() != Verdict::Passed {
         let failure = Failure::not_passed(outcome.verdict().into(), text);
@@ -122,18 +109,6 @@ async fn run(
     Ok(deployment.with_timeout(job.timeout))
 }
 
-/// `explained` has the cause and its details, if they are known.
-fn failure_text(
-    id: &str,
-    observed: String,
-    explained: Option<rehearse_diagnosis::Explanation>,
-) -> String {
-    let (cause, details) = explained
-        .map(|found| (found.cause, found.details))
-        .unwrap_or((observed, Vec::new()));
-    format!("job `{id}`: failed: {cause}\n{}", details.join("\n"))
-}
-
 /// Hides the secrets of the cluster and of the jobs in errors and logs, and returns them.
 fn add_secrets(cluster: &Cluster, files: &UserJobFiles) -> Result<RunSecrets, Failure> {
     let mut secrets = secrets::of_cluster(&cluster.setup().request);
@@ -157,24 +132,11 @@ async fn allocations_of(servers: &AgentDirectory, job: &str) -> Result<Vec<Alloc
     servers.ask_leader(read).await
 }
 
-/// Ends when a new allocation has failed. Nomad would go on trying for minutes.
-async fn first_failure(servers: &AgentDirectory, job: &str, earlier: &[AllocStub]) -> String {
-    loop {
-        poll::rest(2 * INTERVAL).await;
-        let mut new = allocations_of(servers, job).await.unwrap_or_default();
-        new.retain(|alloc| earlier.iter().all(|old| old.id != alloc.id));
-        if let Some(why) = new.iter().find_map(failure_of) {
-            return why;
-        }
-    }
-}
-
 /// Returns why a test need not wait for Nomad's next attempt. With other exit codes than those of a panic, a task may
 /// only be waiting for another one.
 fn failure_of(alloc: &AllocStub) -> Option<String> {
-    const PANIC_AND_ABORT: [&str; 2] = ["101", "134"];
     let mut events = alloc.task_states.values().flat_map(|task| &task.events);
-    let has_panicked = events.any(|event| PANIC_AND_ABORT.contains(&event.detail("exit_code")));
+    let has_panicked = events.any(|event| event.is_panic());
     let is_unhealthy = alloc
         .deployment_status
         .as_ref()

@@ -23,6 +23,8 @@ pub struct FittedUserJob {
     pub(crate) remarks: Vec<RunFinding>,
     /// What the user has chosen to mock on its cluster.
     pub(crate) chosen_mocks: Vec<Product>,
+    /// Whether a test has put its own programs into it.
+    pub(crate) has_programs_of_test: bool,
 }
 
 /// Returns for each job what a run would find wrong before it starts, as far as that needs no cluster. A mistake is a
@@ -47,6 +49,7 @@ pub fn flaws(jobs: &[UserJob]) -> Vec<Vec<RunFinding>> {
             lines,
             remarks: Vec::new(),
             chosen_mocks: Vec::new(),
+            has_programs_of_test: false,
         };
         let mistakes = job.changes(ChangeKind::Mistake);
         let changes = mistakes.chain(job.changes(ChangeKind::Warning));
@@ -225,19 +228,28 @@ impl FittedUserJob {
         secrets: &RunSecrets,
         since: Duration,
     ) -> Option<Explanation> {
-        let job = ScenarioJob::new(self.fitted.job.clone(), None, &[], 1)
-            .with_lines(self.lines.clone(), JobSettingLocations::default());
         let mut secrets = secrets.clone();
         crate::secrets::add_names(&mut secrets, &self.fitted.job);
-        let jobs = JobsOutsideRun {
+        Box::pin(self.on(site, &secrets).explain_start(since)).await
+    }
+
+    /// Describes it for a watcher or a diagnosis.
+    pub(super) fn on<'a>(
+        &'a self,
+        site: &JobCluster<'a>,
+        secrets: &'a RunSecrets,
+    ) -> JobsOutsideRun<'a> {
+        let job = ScenarioJob::new(self.fitted.job.clone(), None, &[], 1)
+            .with_lines(self.lines.clone(), JobSettingLocations::default());
+        JobsOutsideRun {
             target: site.target,
             namespace: self.fitted.namespace(),
             watched: WatchedJobs {
                 mistakes: self.mistakes(),
+                ends_at_panic: self.has_programs_of_test,
                 ..WatchedJobs::one(job)
             },
-            secrets: &secrets,
-        };
-        Box::pin(jobs.explain_start(since)).await
+            secrets,
+        }
     }
 }

@@ -1,4 +1,4 @@
-//! Follows a registered job until it works, or has failed.
+//! Follows a registered job until it works, or has failed. The watcher of runs ends the wait when that is certain.
 
 use std::sync::Mutex;
 use std::time::Duration;
@@ -7,11 +7,12 @@ use rehearse_nomad::client::{Api, ApiError, Exchange, segment};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::mutex::lock;
 use rehearse_nomad::poll::{self, PollOutcome};
+use rehearse_nomad::secrets::RunSecrets;
 use tokio::sync::Notify;
 
-use super::allocations;
-use super::launch::Launched;
+use super::launch::{JobCluster, Launched};
 use super::progress::{JobProgress, Stage};
+use super::{FittedUserJob, allocations};
 
 /// The pause before a stream is opened again, and between two reads of the checks, which cause no events.
 const INTERVAL: Duration = Duration::from_millis(250);
@@ -43,31 +44,37 @@ struct Follower<'a> {
     flaw: Mutex<Option<String>>,
 }
 
-/// Follows a job for at most `within`, and passes a line about each change to `print`.
+/// Follows a job for at most `within`, and passes a line about each change to `print`. The result may contain secrets.
 pub async fn follow(
-    servers: &AgentDirectory,
+    site: &JobCluster<'_>,
+    job: &FittedUserJob,
     launched: &Launched,
     within: Duration,
     print: &(dyn Fn(&str) + Sync),
 ) -> FollowedJobResult {
     let follower = Follower {
-        servers: &servers.in_namespace(&launched.name.namespace),
+        servers: &site.servers.in_namespace(&launched.name.namespace),
         launched,
         print,
         progress: Mutex::new(JobProgress::of(&launched.job, &launched.reply)),
         has_changed: Notify::new(),
         flaw: Mutex::default(),
     };
-    let stage = tokio::select! {
-        biased;
-        stage = follower.wait_for_result() => stage,
-        error = follower.read_events() => return FollowedJobResult::Unknown(error.to_string()),
-        () = poll::rest(within) => {
-            let last_seen = lock(&follower.progress).last_seen().unwrap_or_default();
-            let reason = follower.reason().await;
-            let reason = reason.map(|reason| format!("; {reason}")).unwrap_or_default();
-            return FollowedJobResult::Unknown(format!("no result within {within:?}{last_seen}{reason}"));
+    let secrets = RunSecrets::default();
+    let mut watch = job.on(site, &secrets);
+    watch.watched.first_version = launched.job.version;
+    let waiting = async {
+        tokio::select! {
+            biased;
+            stage = follower.wait_for_result() => Ok(stage),
+            error = follower.read_events() => Err(error.to_string()),
+            () = poll::rest(within) => Err(follower.why_late(within).await),
         }
+    };
+    let stage = match Box::pin(watch.wait(waiting)).await {
+        Some(Ok(stage)) => stage,
+        Some(Err(why)) => return FollowedJobResult::Unknown(why),
+        None => Stage::Failed,
     };
 
     match stage {
@@ -116,6 +123,15 @@ impl Follower<'_> {
         };
         *lock(&self.flaw) = Some(flaw);
         result
+    }
+
+    async fn why_late(&self, within: Duration) -> String {
+        let last_seen = lock(&self.progress).last_seen().unwrap_or_default();
+        let reason = self.reason().await.map(|reason| format!("; {reason}"));
+        format!(
+            "no result within {within:?}{last_seen}{}",
+            reason.unwrap_or_default()
+        )
     }
 
     async fn reason(&self) -> Option<String> {

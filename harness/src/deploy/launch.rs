@@ -240,6 +240,7 @@ pub(super) async fn fitted(
         lines,
         remarks,
         chosen_mocks: site.chosen_mocks(),
+        has_programs_of_test: !user_job.programs.is_empty(),
     })
 }
 

@@ -89,7 +89,7 @@ impl JobsToStart {
             (site.progress)(&escape::line(&format!("job `{id}`: {line}")));
         };
         let within = self.within + healthy_time(&job.fitted.job);
-        let result = follow(&site.servers, &launched, within, &print).await;
+        let result = follow(site, job, &launched, within, &print).await;
         let mut ending = ending_of(result, start.elapsed());
         if ending.state == State::Up {
             return ending;

@@ -477,6 +477,7 @@ impl JobsUnderTest {
                     lines: file.lines(),
                     remarks: Vec::new(),
                     chosen_mocks: Vec::new(),
+                    has_programs_of_test: false,
                 },
                 result => result?,
             };

@@ -20,6 +20,11 @@ pub trait EventOfTask {
 
     /// Returns one of its details, or an empty text.
     fn detail(&self, name: &str) -> &str;
+
+    /// Returns whether the task has exited like a Rust program that has panicked or aborted.
+    fn is_panic(&self) -> bool {
+        matches!(self.detail("exit_code"), "101" | "134")
+    }
 }
 
 impl EventOfTask for TaskEvent {

@@ -163,7 +163,7 @@ async fn follow(
         output::text("registered: it runs on its schedule, or when it is dispatched");
         return Ok(Verdict::Passed);
     }
-    let ending = deploy::follow(&site.servers, &launched, timeout, &print).await;
+    let ending = deploy::follow(site, candidate, &launched, timeout, &print).await;
     Ok(match ending {
         FollowedJobResult::Succeeded => Verdict::Passed,
         FollowedJobResult::WaitsForPromotion => {
