@@ -44,7 +44,7 @@ impl UserJobFiles {
     /// Reads the jobs that match these patterns.
     pub fn find(patterns: &[String], given: JobInputs) -> Result<Self, Failure> {
         let mut jobs = Vec::new();
-        for path in files(patterns)? {
+        for path in job_paths(patterns)? {
             for job in UserJob::read(&path, &given, VariableRecipients::SeveralJobs)? {
                 if !jobs.iter().any(|other| job.is_same(other)) {
                     jobs.push(job);
@@ -302,7 +302,7 @@ impl UserJobFiles {
 }
 
 /// Finds the files that match the patterns, in their order and without duplicates.
-pub(crate) fn files(patterns: &[String]) -> Result<Vec<PathBuf>, Failure> {
+pub fn job_paths(patterns: &[String]) -> Result<Vec<PathBuf>, Failure> {
     let mut files: Vec<PathBuf> = Vec::new();
     for pattern in patterns {
         // A path first: its name may contain brackets.
@@ -343,14 +343,14 @@ mod tests {
             std::fs::write(folder.path().join(name), "").expect("a file");
         }
         let at = |name: &str| folder.path().join(name).display().to_string();
-        let found = files(&[at("b.nomad.hcl"), at("*.nomad.*"), at("c[1].hcl")]);
+        let found = job_paths(&[at("b.nomad.hcl"), at("*.nomad.*"), at("c[1].hcl")]);
         let found = found.expect("all are there");
         let names: Vec<String> = found
             .iter()
             .map(|path| path.file_name().unwrap().to_string_lossy().into_owned())
             .collect();
         assert_eq!(names, ["b.nomad.hcl", "a.nomad.hcl", "c[1].hcl"]);
-        let missing = files(&[at("*.job")]).expect_err("there is none");
+        let missing = job_paths(&[at("*.job")]).expect_err("there is none");
         assert!(format!("{missing:?}").contains("no such file"));
     }
 }

@@ -28,7 +28,7 @@ use rehearse_jobspec::jobspec::{JobspecError, Problem};
 use rehearse_nomad::target::{AgentInfo, Target};
 use rehearse_plan::job_check::JobSourceText;
 
-pub use self::files::UserJobFiles;
+pub use self::files::{UserJobFiles, job_paths};
 pub use self::fitted_job::{FittedUserJob, flaws};
 pub use self::follow::{FollowedJobResult, follow};
 pub use self::named::{all_jobs, find_job};

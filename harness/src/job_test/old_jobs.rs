@@ -10,7 +10,7 @@ use rehearse_plan::job_check::{JobFileError, JobSourceText, SourceError, is_job_
 use super::old_tree::OldTree;
 use super::render::{RenderCommand, Rendering};
 use super::tree_copy::resolved;
-use crate::deploy::files::files;
+use crate::deploy::job_paths;
 use crate::deploy::launch::JobInputs;
 use crate::deploy::{UserJob, VariableRecipients, read_values};
 use crate::failure::Failure;
@@ -70,7 +70,7 @@ impl OldTree {
     ) -> Result<Vec<OldJob>, Failure> {
         let today = match rendering {
             Some(_) => self.copy.outermost_paths(),
-            None => files(patterns)?,
+            None => job_paths(patterns)?,
         };
         let mut paths = Vec::new();
         if rendering.is_none() {

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
 use crate::deploy::UserJob;
-use crate::deploy::files::files;
+use crate::deploy::job_paths;
 use crate::failure::Failure;
 
 /// Removes the directory `$1` when standard input closes. That also happens if this program is killed.
@@ -150,7 +150,7 @@ impl TreeCopy {
             return Vec::new();
         };
         let copy = glob::Pattern::escape(&copy.to_string_lossy());
-        let found = files(&[format!("{}/{}", copy.trim_end_matches('/'), rest.display())]);
+        let found = job_paths(&[format!("{}/{}", copy.trim_end_matches('/'), rest.display())]);
         found.unwrap_or_default()
     }
 

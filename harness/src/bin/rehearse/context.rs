@@ -31,6 +31,8 @@ pub struct Context {
     pub format: OutputFormat,
     pub settings: settings::ProjectSettings,
     pub invocation: crate::command_line::effect::CommandInvocation,
+    /// The same with the presets that have no effect. Those that are secrets must still be hidden.
+    pub as_given: crate::command_line::effect::CommandInvocation,
     /// The options of this command that are needed to repeat a run.
     pub repeat_options: String,
     pub test: TestInputs,
@@ -67,7 +69,7 @@ impl Context {
 
     /// Returns the secrets in the options of the command.
     pub fn secrets(&self) -> RunSecrets {
-        crate::command_line::secrets::of(&self.invocation)
+        crate::command_line::secrets::of(&self.as_given)
     }
 
     /// Stores the secrets that the `rerun:` lines refer to.

@@ -17,17 +17,16 @@ use std::ffi::OsString;
 use std::process::ExitCode;
 
 use clap::{FromArgMatches as _, Parser};
+use command_line::{effect, hints, repeat, settings, stored_secrets, tips};
+use commands::{RehearseCommand, dispatch};
+use context::Context;
 use nomad_harness::failure::Failure;
+use print::output::{self, OutputFormat};
 use rehearse_nomad::environment::Environment;
 use rehearse_nomad::exit::Exit;
 use tracing_subscriber::filter::Targets;
 use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::util::SubscriberInitExt as _;
-
-use command_line::{effect, hints, repeat, settings, stored_secrets, tips};
-use commands::{RehearseCommand, dispatch};
-use context::Context;
-use print::output::{self, OutputFormat};
 
 /// Test Nomad jobs and clusters against failures, on your own machine.
 ///
@@ -79,7 +78,7 @@ fn main() -> ExitCode {
 
 fn run() -> Result<ExitCode, Failure> {
     let folder = std::env::current_dir().unwrap_or_default();
-    let (mut command, settings) = settings::command_line(&folder);
+    let (command, settings) = settings::command_line(&folder);
     let environment = Environment {
         is_program: true,
         ..Environment::of_process()
@@ -89,9 +88,12 @@ fn run() -> Result<ExitCode, Failure> {
     let args = args.map(|arg| stored_secrets::resolve(arg, &environment.state_root));
     let args = args.collect::<Result<Vec<_>, _>>()?;
     nomad_harness::host::set_program(&args[0].to_string_lossy());
-    let matches = command
-        .try_get_matches_from_mut(&args)
-        .unwrap_or_else(|error| tips::with_tips(error, &command, &args).exit());
+    let as_given = effect::CommandInvocation::new(&parse(command.clone(), &args));
+    let dropped = as_given.presets_without_effect();
+    let matches = parse(
+        settings::without_presets(command.clone(), &as_given.name, &dropped),
+        &args,
+    );
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     let settings = settings?;
     let text = |word: OsString| word.to_string_lossy().into_owned();
@@ -109,6 +111,7 @@ fn run() -> Result<ExitCode, Failure> {
         repeat_options: repeat::options(&invocation),
         test: nomad_harness::host::test_inputs(),
         invocation,
+        as_given,
     };
     let code = execute(cli.command, &context).unwrap_or_else(|failure| {
         let code = failure.code();
@@ -128,6 +131,13 @@ fn run() -> Result<ExitCode, Failure> {
         output::each_message(&hints::notes(&context.invocation, &context.settings));
     }
     Ok(code)
+}
+
+/// Ends the program if the arguments are wrong, or ask for the help.
+fn parse(mut command: clap::Command, args: &[OsString]) -> clap::ArgMatches {
+    command
+        .try_get_matches_from_mut(args)
+        .unwrap_or_else(|error| tips::with_tips(error, &command, args).exit())
 }
 
 fn execute(command: RehearseCommand, context: &Context) -> Result<ExitCode, Failure> {

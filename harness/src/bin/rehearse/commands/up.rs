@@ -126,9 +126,7 @@ async fn start_jobs(
 /// Runs the command.
 pub async fn run(mut args: UpArgs, context: &Context) -> Result<ExitCode, Failure> {
     let start = Instant::now();
-    if !context.invocation.has_effect("like") {
-        args.cluster.like = None;
-    } else if args.cluster.like.is_some() {
+    if args.cluster.like.is_some() {
         args.from = None;
     }
     let mut request = args.request(context).await?;

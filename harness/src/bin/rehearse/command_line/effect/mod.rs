@@ -1,5 +1,5 @@
-//! Refuses a typed option that cannot take effect. A value from `rehearse.hcl` or the environment is ignored silently,
-//! because it may be meant for other commands.
+//! The one judge of options that cannot take effect. A typed one is refused. A value from `rehearse.hcl` or the
+//! environment is dropped silently, because it may be meant for other commands.
 
 mod table;
 #[cfg(test)]
@@ -10,7 +10,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use clap::parser::ValueSource;
-use clap::{Arg, ArgMatches, Command, CommandFactory as _};
+use clap::{Arg, ArgMatches, Command, CommandFactory as _, Id};
 use nomad_harness::failure::Failure;
 use nomad_harness::job_test::{JobsUnderTest, add_job_secrets};
 use nomad_harness::runs;
@@ -19,6 +19,9 @@ use rehearse_scenario::scenario::Scenario;
 
 use self::table::RULES;
 use super::stored_secrets::RerunSecrets;
+
+/// The options that choose where a command works. If presets contradict each other, the first of these gives way.
+const KINDS_OF_CLUSTER: [&str; 3] = ["fleet", "cluster", "target"];
 
 /// A situation in which options have no effect.
 struct Rule {
@@ -138,6 +141,39 @@ impl CommandInvocation {
         rest.effective()
     }
 
+    /// Returns the IDs of the options whose preset values cannot take effect.
+    pub fn presets_without_effect(&self) -> Vec<Id> {
+        let mut rest = self.clone();
+        let mut dropped = Vec::new();
+        loop {
+            let mut found = Vec::from_iter(rest.args.iter().filter(|arg| rest.is_idle_preset(arg)));
+            // The others may be without effect only because of one that chooses the kind of cluster.
+            let choice = KINDS_OF_CLUSTER
+                .iter()
+                .find_map(|kind| found.iter().find(|arg| name_of(arg) == *kind));
+            if let Some(&choice) = choice {
+                found = vec![choice];
+            }
+            if found.is_empty() {
+                return dropped;
+            }
+            dropped.extend(found.iter().map(|arg| arg.get_id().clone()));
+            rest.args.retain(|arg| !dropped.contains(arg.get_id()));
+        }
+    }
+
+    fn is_idle_preset(&self, arg: &Arg) -> bool {
+        let option = name_of(arg);
+        let is_built_in = self.values(option) == arg.get_default_values();
+        // Only the scenarios say whether the files of `--from` are read, although it is not booted.
+        let needs_scenarios = option == "from";
+        self.has(option)
+            && !self.is_typed(option)
+            && !is_built_in
+            && !needs_scenarios
+            && !self.has_effect(option)
+    }
+
     fn describe(&self, arg: &Arg) -> String {
         match arg.get_long() {
             Some("format") if self.is_json() => "`--format json`".to_owned(),
@@ -233,6 +269,10 @@ impl CommandInvocation {
 
     fn is_live(&self) -> bool {
         self.has("target") && !self.is("target", "docker process")
+    }
+
+    fn has_several_clusters(&self) -> bool {
+        self.get::<u16>("jobs") > Some(1)
     }
 
     fn uses_image(&self) -> bool {

@@ -109,6 +109,48 @@ pub(super) const RULES: &[Rule] = &[
         why: "with this value: the command starts clusters on this machine, with `docker` or `process`",
     },
     Rule {
+        commands: &["run"],
+        when: |given| given.is_live() && (given.is_typed("target") || !given.is_typed("cluster")),
+        options: These(&["cluster"]),
+        why: "on a live cluster: it names a local one",
+    },
+    Rule {
+        commands: &["run"],
+        when: CommandInvocation::is_live,
+        options: These(&["fleet restart-engine-with snapshot"]),
+        why: "on a live cluster: it is for clusters that rehearse starts",
+    },
+    Rule {
+        commands: &["run"],
+        when: |given| given.is_live() && given.has_several_clusters(),
+        options: These(&["jobs"]),
+        why: "on a live cluster, where the scenarios run one after the other",
+    },
+    Rule {
+        commands: &["run"],
+        when: |given| given.has("restart-engine-with") && given.has_several_clusters(),
+        options: These(&["jobs"]),
+        why: "with `--restart-engine-with`, which would stop the other clusters",
+    },
+    Rule {
+        commands: &["run"],
+        when: |given| !given.is_live() && !given.has("fleet"),
+        options: These(&["yes"]),
+        why: "on a local cluster: it is for a live one, or for `--fleet`",
+    },
+    Rule {
+        commands: &["run"],
+        when: |given| given.has("fleet"),
+        options: These(&["snapshot"]),
+        why: "with `--fleet`: a snapshot stays on this machine",
+    },
+    Rule {
+        commands: &["job test"],
+        when: |given| given.has("cluster"),
+        options: These(&["since old-var"]),
+        why: "with `--cluster`: the old versions need a new cluster",
+    },
+    Rule {
         commands: &["run", "soak"],
         when: |given| given.has("fleet"),
         options: These(&["cluster"]),
@@ -221,7 +263,7 @@ pub(super) const RULES: &[Rule] = &[
         why: "on a live cluster: it names a local one",
     },
     Rule {
-        commands: &["run", "soak", "conformance"],
+        commands: &["run", "soak", "conformance", "job test"],
         when: |given| given.has("cluster"),
         options: These(&[
             SHAPE,

@@ -12,7 +12,7 @@ pub mod variables;
 use std::path::{Path, PathBuf};
 
 use clap::builder::FalseyValueParser;
-use clap::{Arg, ArgAction, Command, CommandFactory as _, Parser as _};
+use clap::{Arg, ArgAction, Command, CommandFactory as _, Id, Parser as _};
 use nomad_harness::excerpt::without_values;
 use nomad_harness::failure::Failure;
 use nomad_harness::job_test::SupportingJobBlock;
@@ -158,6 +158,32 @@ fn with_defaults(command: Command, entries: &[ProjectSetting], path: &[String]) 
         let below = [path, &[sub.get_name().to_owned()]].concat();
         with_defaults(sub, entries, &below)
     })
+}
+
+/// Gives some options of a command such as `job test` their built-in defaults again.
+pub fn without_presets(command: Command, path: &str, options: &[Id]) -> Command {
+    fn reset(command: Command, built_in: &Command, path: &[&str], options: &[Id]) -> Command {
+        let command = command.mut_args(|arg| {
+            let mut same = built_in.get_arguments();
+            match same.find(|same| same.get_id() == arg.get_id()) {
+                Some(same) if options.contains(arg.get_id()) => {
+                    arg.env(None).default_values(same.get_default_values())
+                }
+                _ => arg,
+            }
+        });
+        let Some((name, below)) = path.split_first() else {
+            return command;
+        };
+        let built_in = built_in.find_subcommand(name).expect("it was parsed");
+        command.mut_subcommand(name, |sub| reset(sub, built_in, below, options))
+    }
+    reset(
+        command,
+        &Cli::command(),
+        &Vec::from_iter(path.split(' ')),
+        options,
+    )
 }
 
 /// Leaks a text, because `clap` takes only static ones unless its feature `string` is on. This happens only once or

@@ -108,7 +108,7 @@ pub async fn run(args: &JobCheckArgs, context: &Context) -> Result<ExitCode, Fai
             .retain(|finding| is_simulated || finding.about != JobFindingSubject::Simulator);
         checked.push(outcome);
     }
-    if !is_simulated {
+    if !is_simulated || context.invocation.is_typed("nomad-binary") {
         ask_nomad(&jobs, &checked, args, context).await?;
     }
     check_encodings(&jobs)?;

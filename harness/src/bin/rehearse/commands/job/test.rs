@@ -5,10 +5,11 @@ use std::process::ExitCode;
 
 use clap::Arg;
 use clap::builder::FalseyValueParser;
-use nomad_harness::deploy::read_for_new_cluster;
+use nomad_harness::deploy::{UserJob, read_for_cluster, read_for_new_cluster};
 use nomad_harness::failure::Failure;
-use nomad_harness::job_test::JobsUnderTest;
+use nomad_harness::job_test::{JobsUnderTest, SupportingJobs};
 use nomad_harness::runs::{self, ClusterSource, NewClusters, Reporter, RunOptions, ScenarioRun};
+use rehearse_cluster::engine::EngineRequest;
 use rehearse_cluster::local::ClusterRequest;
 use rehearse_compare::LastResults;
 use rehearse_jobspec::jobspec::releases::NEWEST;
@@ -16,6 +17,7 @@ use rehearse_nomad::escape;
 use rehearse_nomad::spec::Role;
 use rehearse_scenario::runner::RunRequest;
 use rehearse_scenario::scenario::JOB_START;
+use semver::Version;
 
 use crate::command_line::repeat;
 use crate::commands::run::cluster_count;
@@ -47,6 +49,13 @@ pub struct JobTestArgs {
     /// Seed for random choices; the same seed repeats them [default: random, printed].
     #[arg(long)]
     seed: Option<u64>,
+    /// Run on this cluster, and keep it [default: new clusters, removed afterwards]. A job of the cluster that has
+    /// the same ID is replaced during each run, and registered again after it.
+    #[arg(long = "cluster", value_name = "NAME")]
+    on: Option<String>,
+    /// If a run does not pass, stop there and keep the cluster and its jobs.
+    #[arg(long)]
+    keep: bool,
     /// Use up to N clusters at the same time [default: as many as memory and load allow].
     #[arg(long, value_name = "N", value_parser = cluster_count)]
     jobs: Option<u16>,
@@ -89,29 +98,34 @@ pub async fn run(args: JobTestArgs, context: &Context) -> Result<ExitCode, Failu
     let read = args
         .watched
         .read_for_test(&args.variables, &described, context);
-    let (mut watched, mut supporting_jobs, selection) = read.await?;
+    let (mut watched, supporting_jobs, selection) = read.await?;
+    if args.on.is_some() && !supporting_jobs.is_empty() {
+        output::message(
+            "note: no `supporting_job` is started, so the cluster must run them already",
+        );
+    }
     let scenarios = selection.scenarios(&selection.parse()?, &[])?;
-    watched.changes_templates = true;
+    // This writes variables, which must not stay on a cluster of the user.
+    watched.changes_templates = args.on.is_none();
     app::show_changes(&watched);
     let needs_no_run = watched.affected().is_some_and(|jobs| jobs.is_empty());
     if needs_no_run && !watched.has_changes_without_run() {
         return app::finish_without_run(&watched, &args.report, context);
     }
     watched.keep_affected();
-    let mut request = cluster_request(&args, &watched)?;
+    let request = cluster_request(&args, &watched)?;
     let terminal = TerminalPrinter {
         mode: watched.mode,
-        mixed: args.jobs != Some(1),
+        mixed: args.jobs != Some(1) && args.on.is_none(),
         ..TerminalPrinter::new(context.format, args.steps)
     };
     let mut all = watched.all_versions();
     if !needs_no_run {
         all.extend(supporting_jobs.all());
     }
-    read_for_new_cluster(&all, &request, &context.host()).await?;
+    let version = let_nomad_read(&all, &args, &request, context).await?;
     let mut secrets = nomad_harness::job_test::add_job_secrets(context.secrets(), Some(&watched));
     supporting_jobs.add_secrets(&mut secrets);
-    let version = request.engine.version.clone().unwrap_or(NEWEST);
     watched.set_aside_rejected(&version);
     let mut jobs = watched.outcomes(context.criteria());
     watched.add_skipped_jobs(&version, &secrets, &mut jobs);
@@ -122,13 +136,14 @@ pub async fn run(args: JobTestArgs, context: &Context) -> Result<ExitCode, Failu
         let reporter = Reporter::for_jobs(jobs, &args.report, &[], secrets, terminal);
         return terminal::finish(reporter, Ok(Vec::new()), context);
     }
-    watched.check_for(&request)?;
-    watched.files.add_companions(&mut request);
-    supporting_jobs.check_for(&mut request)?;
-    let engine = context.host().connect(&request).await?;
-    let mut new = Box::new(NewClusters::like(request));
-    new.supporting_jobs = (!supporting_jobs.is_empty()).then_some(supporting_jobs);
-    let clusters = ClusterSource::New { engine, new };
+    let clusters = match &args.on {
+        Some(_) => {
+            context
+                .cluster_source(args.on.clone(), &args.cluster, None, false)
+                .await?
+        }
+        None => new_clusters(request, &mut watched, supporting_jobs, context).await?,
+    };
     let seed = args.seed.unwrap_or_else(runs::random_seed);
     let runs = scenarios
         .into_iter()
@@ -138,6 +153,7 @@ pub async fn run(args: JobTestArgs, context: &Context) -> Result<ExitCode, Failu
     let options = RunOptions {
         each_run: RunRequest {
             interrupt: signals::interrupt(),
+            keep: args.keep,
             ..RunRequest::default()
         },
         repeat_options: Some(&|_| repeated_arguments(context, &watched)),
@@ -147,6 +163,44 @@ pub async fn run(args: JobTestArgs, context: &Context) -> Result<ExitCode, Failu
     };
     let outcome = runs::run_all(&options, runs).await;
     terminal::finish(reporter, outcome, context)
+}
+
+/// Lets the Nomad of the cluster read the jobs. Returns its version, or else the newest one.
+async fn let_nomad_read(
+    jobs: &[&UserJob],
+    args: &JobTestArgs,
+    request: &ClusterRequest,
+    context: &Context,
+) -> Result<Version, Failure> {
+    let Some(name) = &args.on else {
+        read_for_new_cluster(jobs, request, &context.host()).await?;
+        return Ok(request.engine.version.clone().unwrap_or(NEWEST));
+    };
+    let cluster = context.open(name).await?;
+    read_for_cluster(
+        jobs,
+        &cluster,
+        &EngineRequest::default(),
+        &context.environment,
+    )
+    .await?;
+    Ok(cluster.record().version.clone())
+}
+
+async fn new_clusters(
+    mut request: ClusterRequest,
+    watched: &mut JobsUnderTest,
+    mut supporting_jobs: SupportingJobs,
+    context: &Context,
+) -> Result<ClusterSource, Failure> {
+    watched.check_for(&request)?;
+    watched.files.add_companions(&mut request);
+    supporting_jobs.check_for(&mut request)?;
+
+    let engine = context.host().connect(&request).await?;
+    let mut new = Box::new(NewClusters::like(request));
+    new.supporting_jobs = (!supporting_jobs.is_empty()).then_some(supporting_jobs);
+    Ok(ClusterSource::New { engine, new })
 }
 
 fn cluster_request(args: &JobTestArgs, watched: &JobsUnderTest) -> Result<ClusterRequest, Failure> {

@@ -2,10 +2,10 @@
 
 mod validate;
 
-use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::ValueEnum;
+use nomad_harness::deploy::job_paths;
 use nomad_harness::failure::Failure;
 use nomad_harness::from::values::report_missing;
 use rehearse_nomad::listing::{self, UnreadFileReason};
@@ -31,7 +31,7 @@ pub struct LintArgs {
     /// Also check these job files, or those in this directory. May be repeated. Job files in DIR and
     /// below (`*.nomad.hcl`, `*.nomad`, and jobs in `*.json`) are always checked.
     #[arg(long, value_name = "PATH")]
-    job: Vec<PathBuf>,
+    job: Vec<String>,
     /// Also check the Packer template of the image with this ID, as in `ami-1=nomad.pkr.hcl`. May be
     /// repeated.
     #[arg(long, value_name = "ID=TEMPLATE")]
@@ -110,7 +110,7 @@ pub fn run(args: &LintArgs, context: &Context) -> Result<ExitCode, Failure> {
         let missing = lint::missing_variables(&configuration, &cluster);
         report_missing(&missing, &args.source.dir, &TerminalPrinter::DETAILED);
     }
-    let mut findings = lint::check(&configuration, &cluster, &jobs(args)?);
+    let mut findings = lint::check(&configuration, &cluster, &jobs(args, context)?);
     let mut of_checks = Verdict::Passed;
     if args.validate {
         match validate::findings(&args.source.dir, &context.environment) {
@@ -201,18 +201,20 @@ fn show(findings: &[LintFinding]) {
     output::text(text.trim_end());
 }
 
-fn jobs(args: &LintArgs) -> Result<Vec<JobFileToCheck>, Failure> {
+fn jobs(args: &LintArgs, context: &Context) -> Result<Vec<JobFileToCheck>, Failure> {
     let dir = Some(&args.source.dir).filter(|dir| dir.is_dir());
     let mut jobs: Vec<JobFileToCheck> = Vec::new();
-    for path in dir.into_iter().chain(&args.job) {
+    let named = job_paths(&args.job)?;
+    for path in dir.into_iter().chain(&named) {
         // A Terraform folder usually has policies and agents' files.
-        let names_all = args.verbose || args.job.contains(path);
+        let names_all = args.verbose || named.contains(path);
         output::each_message(&listing::left_out(path, |file| {
             let reason = is_job_file(file).err();
             reason.filter(|reason| names_all || *reason != UnreadFileReason::NoJob)
         }));
         let found = JobFileToCheck::find(path).map_err(Failure::input)?;
-        if found.is_empty() && args.job.contains(path) {
+        // The `job` of `rehearse.hcl` may be a Terraform directory or a pack.
+        if found.is_empty() && named.contains(path) && context.invocation.is_typed("job") {
             return Err(Failure::input_line(&format!(
                 "`{}` has no job file",
                 path.display()

@@ -12,6 +12,7 @@ use rehearse_live::attach::{DiscoveredCluster, OperatorAccess};
 use rehearse_nomad::target::Target as _;
 
 use super::RunArgs;
+use super::kind::LiveOptions;
 use crate::cleanup;
 use crate::command_line::repeat;
 use crate::context::Context;
@@ -23,11 +24,12 @@ use crate::signals;
 /// Runs scenarios one after the other, or shows what they would do.
 pub(super) async fn run(
     args: &RunArgs,
+    options: &LiveOptions<'_>,
     runs: Vec<ScenarioRun>,
     watched: Option<&JobsUnderTest>,
     context: &Context,
 ) -> Result<ExitCode, Failure> {
-    let is_dry_run = !args.attach.yes;
+    let is_dry_run = !options.attach.yes;
     let stores_inventory = is_dry_run && context.invocation.is_typed("report");
     let _lock = stores_inventory
         .then(|| ReportLock::take(&args.report))
@@ -45,15 +47,15 @@ pub(super) async fn run(
             is_app,
         ),
         watched,
-        replaceable: &args.replace_job,
+        replaceable: options.replaceable_jobs,
         has_names: !args.which.is_all(),
-        stop_machines: args.stop_machines,
+        stop_machines: options.stop_machines,
         allow_commands: args.allow_commands,
         is_dry_run,
         heal_command: &heal_command(&context.invocation),
         local_program: None,
     };
-    let (mut session, mut listing) = connect(args, request, context).await?;
+    let (mut session, mut listing) = connect(options, request, context).await?;
     for warning in session.warnings() {
         output::message(&format!("warning: {warning}"));
     }
@@ -87,22 +89,22 @@ pub(super) async fn run(
 
 /// A dry run lists what it has found even if the safeguards refuse the cluster.
 async fn connect<'a>(
-    args: &RunArgs,
+    options: &LiveOptions<'_>,
     mut request: LiveRunRequest<'a>,
     context: &Context,
 ) -> Result<(LiveSession<'a>, Listing), Failure> {
-    let (session, listing) = if args.target == Some(Where::Aws) {
-        let mut attached = args.attach.discover(context).await?;
+    let (session, listing) = if options.target == Where::Aws {
+        let mut attached = options.attach.discover(context).await?;
         let session = LiveSession::on_aws(&mut attached, request).await;
         (session, Listing::of_machines(&attached))
     } else {
-        let operator = args.attach.operator(context);
+        let operator = options.attach.operator(context);
         let discovered = DiscoveredCluster::of_address(&operator).await?;
         let listing = Listing::of_address(&discovered);
         request.local_program = local_program(&operator, context).await;
         (LiveSession::by_address(discovered, request).await, listing)
     };
-    if session.is_err() && !args.attach.yes {
+    if session.is_err() && !options.attach.yes {
         listing.print_list(context.format);
     }
     Ok((session?, listing))

@@ -1,6 +1,8 @@
 //! `rehearse run`.
 
+mod kind;
 mod live;
+mod local;
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -10,33 +12,28 @@ use nomad_harness::deploy::{read_for_cluster, read_for_new_cluster};
 use nomad_harness::failure::Failure;
 use nomad_harness::fleet::FleetRuns;
 use nomad_harness::from::values;
-use nomad_harness::job_test::JobsUnderTest;
-use nomad_harness::runs::{
-    self, ClusterSource, Reporter, RunOptions, ScenarioRun, SelectedScenarios, repeat_command,
-};
+use nomad_harness::job_test::{JobsUnderTest, plan_app};
+use nomad_harness::runs::{self, ScenarioRun, SelectedScenarios, repeat_command};
 use rehearse_cluster::engine::EngineRequest;
-use rehearse_cluster::process::RuntimeChoice;
 use rehearse_compare::LastResults;
 use rehearse_job_test::{replace_sample_service, takes_jobs};
-use rehearse_nomad::exit::Exit;
-use rehearse_scenario::runner::{RunRequest, UserAgentConfig};
+use rehearse_scenario::runner::RunRequest;
 use rehearse_scenario::scenario::{APP_SCENARIOS, JOB_START, JOB_TEMPLATE, Scenario, built_in};
 
-use crate::command_line::demonstration::is_demonstration;
+use self::kind::RunKind;
+use crate::app;
 use crate::command_line::repeat;
 use crate::context::Context;
 use crate::fleet::{self, FleetArgs};
 use crate::live::{AttachArgs, Where};
 use crate::options::RUNS_MAX;
 use crate::options::cluster::ClusterArgs;
-use crate::options::engines;
 use crate::options::from::BootArgs;
 use crate::options::jobs::WatchArgs;
 use crate::options::scenarios::ScenarioArgs;
-use crate::options::upgrade::{UpgradeArgs, check_region};
-use crate::print::terminal::{StepArgs, TerminalPrinter};
+use crate::options::upgrade::UpgradeArgs;
+use crate::print::terminal::StepArgs;
 use crate::print::{lists, output};
-use crate::{app, signals};
 
 /// Run scenarios, on new clusters or on yours.
 ///
@@ -133,84 +130,90 @@ pub fn cluster_count(text: &str) -> Result<u16, &'static str> {
 
 /// Runs the command.
 pub async fn run(mut args: RunArgs, context: &Context) -> Result<ExitCode, Failure> {
-    if !context.invocation.has_effect("like") {
-        args.cluster.like = None;
-    }
-    let live = args.target.is_some_and(Where::is_live);
-    let dry_run = args.list || ((live || args.fleet.fleet) && !args.attach.yes);
-    let _lock = (!dry_run)
-        .then(|| runs::prepare_folder(&args.report))
-        .transpose()?;
     if args.list {
         lists::print_scenarios(&args.which.read()?, context.format);
         return Ok(ExitCode::SUCCESS);
     }
+    let is_dry_run = RunKind::of(&args).is_dry_run();
+    let _lock = (!is_dry_run)
+        .then(|| runs::prepare_folder(&args.report))
+        .transpose()?;
     let scripts = args.which.scripts()?;
-    if !dry_run {
+    if !is_dry_run {
         forget_results(&args, &scripts)?;
     }
+
     let mut scenarios = read_scenarios(&mut args, &scripts, context)?;
-    check_combination(&args, live)?;
+    let kind = RunKind::of(&args);
     check_commands(&args, &scenarios)?;
-    let mut jobs_under_test = read_jobs(&args, &mut scenarios, live, context).await?;
+    let mut jobs_under_test = read_jobs(&args, &kind, &mut scenarios, context).await?;
     let selected = scenarios.iter().map(|(_, scenario)| scenario);
     context.invocation.with_scenarios(selected).check()?;
+
     let first_seed = args.seed.unwrap_or_else(runs::random_seed);
     let mut runs = repeated(&scenarios, &args, first_seed)?;
-    if let Some(jobs) = &jobs_under_test
-        && jobs.mode.is_app()
-    {
-        app::show_changes(jobs);
-        if jobs.affected().is_some_and(|affected| affected.is_empty()) {
-            return app::finish_without_run(jobs, &args.report, context);
-        }
-    }
     if let Some(jobs) = &mut jobs_under_test {
-        if !args.fleet.fleet {
-            check_jobs(jobs, &args, live, context).await?;
-        }
         if jobs.mode.is_app() {
-            runs = nomad_harness::job_test::plan_app(runs, jobs, live);
+            app::show_changes(jobs);
+            if jobs.affected().is_some_and(|affected| affected.is_empty()) {
+                return app::finish_without_run(jobs, &args.report, context);
+            }
+        }
+        check_jobs(jobs, &args, &kind, context).await?;
+        if jobs.mode.is_app() {
+            runs = plan_app(runs, jobs, matches!(kind, RunKind::Live(_)));
         }
     }
-    if args.fleet.fleet {
-        return spread(&args, runs, first_seed, context).await;
-    }
+
     let runs = args.fleet.part_of(runs);
-    if live {
-        return live::run(&args, runs, jobs_under_test.as_ref(), context).await;
+    let jobs = jobs_under_test.as_ref();
+    match &kind {
+        RunKind::Fleet { is_confirmed } => {
+            spread(&args, *is_confirmed, runs, first_seed, context).await
+        }
+        RunKind::Live(options) => live::run(&args, options, runs, jobs, context).await,
+        RunKind::New(_) | RunKind::Existing(_) => {
+            if args.which.is_all() {
+                announce_all(scenarios.len(), jobs.is_some());
+            }
+            local::run(&args, &kind, runs, jobs, context).await
+        }
     }
-    if args.which.is_all() {
-        announce_all(scenarios.len(), jobs_under_test.is_some());
-    }
-    run_here(&args, runs, jobs_under_test.as_ref(), context).await
 }
 
 /// Lets Nomad read the jobs, because that decides their runs. Refuses them if no new cluster would take them.
 async fn check_jobs(
     jobs: &mut JobsUnderTest,
     args: &RunArgs,
-    live: bool,
+    kind: &RunKind<'_>,
     context: &Context,
 ) -> Result<(), Failure> {
     let environment = &context.environment;
-    if live {
-        if let Some(note) = jobs.read_for_live_cluster(environment).await? {
-            output::message(note);
+    match kind {
+        RunKind::New(new) => {
+            let request = new.request()?;
+            // Only its configuration says which Nomad such a cluster gets.
+            if args.from.is_none() || request.engine.names_nomad() {
+                read_for_new_cluster(&jobs.all_versions(), &request, &context.host()).await?;
+            }
+            jobs.check_for(&request)
         }
-        return Ok(());
+        RunKind::Existing(name) => {
+            let cluster = context.open(name).await?;
+            let engine = EngineRequest::default();
+            read_for_cluster(&jobs.all_versions(), &cluster, &engine, environment).await
+        }
+        RunKind::Live(_) => {
+            if let Some(note) = jobs.read_for_live_cluster(environment).await? {
+                output::message(note);
+            }
+            Ok(())
+        }
+        // A preset `job` is refused, too: without the jobs, a pass would be taken for theirs.
+        RunKind::Fleet { .. } => Err(Failure::input(
+            "`--job` cannot be used with `--fleet`: its workers do not have your files",
+        )),
     }
-    if let Some(name) = &args.on {
-        let (cluster, engine) = (context.open(name).await?, EngineRequest::default());
-        return read_for_cluster(&jobs.all_versions(), &cluster, &engine, environment).await;
-    }
-
-    let request = args.cluster.request(engines::runtime(args.target)?)?;
-    // Only its configuration says which Nomad such a cluster gets.
-    if args.from.is_none() || request.engine.names_nomad() {
-        read_for_new_cluster(&jobs.all_versions(), &request, &context.host()).await?;
-    }
-    jobs.check_for(&request)
 }
 
 /// From here on, no error may leave an earlier pass of these scenarios as their last result.
@@ -237,12 +240,12 @@ fn announce_all(scenarios: usize, has_jobs: bool) {
 
 async fn read_jobs(
     args: &RunArgs,
+    kind: &RunKind<'_>,
     scenarios: &mut Vec<(String, Scenario)>,
-    live: bool,
     context: &Context,
 ) -> Result<Option<JobsUnderTest>, Failure> {
     let mode = args.which.selection(true).mode();
-    let exists = args.on.is_some() || live;
+    let exists = kind.has_cluster();
     let has = |name| {
         scenarios
             .iter()
@@ -255,8 +258,11 @@ async fn read_jobs(
         }
         return Ok(None);
     };
-    if mode.is_app() && !exists && args.watched.has_since() {
-        let request = args.cluster.request(engines::runtime(args.target)?)?;
+    if let RunKind::New(new) = kind
+        && mode.is_app()
+        && args.watched.has_since()
+    {
+        let request = new.request()?;
         args.watched
             .compare(&mut jobs_under_test, None, &request, context)
             .await?;
@@ -337,30 +343,6 @@ fn repeated(
     Ok(runs)
 }
 
-/// Refuses options that cannot be combined. `live` is whether the cluster is on AWS.
-fn check_combination(args: &RunArgs, live: bool) -> Result<(), Failure> {
-    if live && (args.on.is_some() || args.jobs > Some(1) || args.fleet.fleet) {
-        return Err(Failure::input(
-            "`--cluster`, `--jobs` and `--fleet` do not work with a live cluster (`--target aws` or `--target nomad`)",
-        ));
-    }
-    if args.upgrade.snapshot.is_some() && (live || args.fleet.fleet) {
-        return Err(Failure::input(
-            "`--snapshot` stays on this machine: leave out `--target aws` and `--fleet`",
-        ));
-    }
-    if !live && (args.attach.attach.is_some() || (args.attach.yes && !args.fleet.fleet)) {
-        return Err(Failure::input("`--attach` and `--yes` need `--target aws`"));
-    }
-    if args.restart_engine_with.is_some() && (live || args.jobs > Some(1)) {
-        return Err(Failure::input(
-            "`--restart-engine-with` cannot be combined with `--jobs`, because it would stop the other clusters, or \
-             with `--target aws`",
-        ));
-    }
-    Ok(())
-}
-
 /// Refuses scenarios that would run a command on this machine, unless the user allows that.
 fn check_commands(args: &RunArgs, scenarios: &[(String, Scenario)]) -> Result<(), Failure> {
     let mut all = scenarios.iter();
@@ -376,14 +358,11 @@ fn check_commands(args: &RunArgs, scenarios: &[(String, Scenario)]) -> Result<()
 /// Distributes the runs over the user's own Nomad cluster.
 async fn spread(
     args: &RunArgs,
+    is_confirmed: bool,
     runs: Vec<ScenarioRun>,
     first_seed: u64,
     context: &Context,
 ) -> Result<ExitCode, Failure> {
-    if args.watched.has_jobs() || args.on.is_some() {
-        let problem = "`--fleet` cannot be combined with `--job` or `--cluster`: its workers create new clusters";
-        return Err(Failure::input(problem));
-    }
     if let Some(file) = runs
         .iter()
         .find(|run| run.seed == first_seed && !run.is_built_in())
@@ -412,134 +391,6 @@ async fn spread(
         },
     };
     args.fleet
-        .run(&spread, args.attach.yes, |_, _| {}, context)
+        .run(&spread, is_confirmed, |_, _| {}, context)
         .await
-}
-
-/// Runs the scenarios on clusters on this machine.
-async fn run_here(
-    args: &RunArgs,
-    runs: Vec<ScenarioRun>,
-    jobs_under_test: Option<&JobsUnderTest>,
-    context: &Context,
-) -> Result<ExitCode, Failure> {
-    let mode = jobs_under_test
-        .map(|jobs_under_test| jobs_under_test.mode)
-        .unwrap_or_default();
-    if mode.is_app() {
-        output::progress(&format!("runs planned: at most {}", runs.len()));
-    }
-    // A worker of a fleet has reserved the resources of one cluster.
-    let jobs = args.jobs.or(args.fleet.share.is_some().then_some(1));
-    let terminal = TerminalPrinter {
-        mixed: runs.len() > 1 && jobs != Some(1) && args.on.is_none(),
-        mode,
-        ..TerminalPrinter::new(context.format, args.steps)
-    };
-    let secrets = nomad_harness::job_test::add_job_secrets(context.secrets(), jobs_under_test);
-    let reporter = match jobs_under_test.filter(|jobs| jobs.has_since()) {
-        Some(jobs) => Reporter::for_jobs(
-            jobs.outcomes(context.criteria()),
-            &args.report,
-            &runs,
-            secrets,
-            terminal,
-        ),
-        None => {
-            Reporter::open(&args.report, &runs, secrets, terminal).judging_by(context.criteria())
-        }
-    };
-    let interrupt = signals::interrupt();
-    let (mut clusters, agent_files) = match prepare(args, &runs, context).await {
-        Ok(prepared) => prepared,
-        Err(failure) if failure.code() == Exit::Interrupted => {
-            let not_run = runs.into_iter().map(|run| run.scenario.name).collect();
-            return args.fleet.finish(reporter, Ok(not_run), context);
-        }
-        Err(failure) => return args.fleet.finish(reporter, Err(failure), context),
-    };
-    if let ClusterSource::New { new, .. } = &mut clusters {
-        if let Some(jobs_under_test) = jobs_under_test {
-            jobs_under_test.files.add_companions(&mut new.request);
-        }
-        new.snapshot_settings.extend(
-            agent_files
-                .iter()
-                .flat_map(UserAgentConfig::settings_for_jobs),
-        );
-    }
-    let options = RunOptions {
-        each_run: RunRequest {
-            interrupt,
-            agent_files,
-            ..args.each_run()
-        },
-        repeat_options: Some(&repeat::for_scenarios(
-            &context.invocation.with_jobs(jobs_under_test),
-            &runs,
-            mode.is_app(),
-        )),
-        cluster_count: jobs.into(),
-        restart_engine_with: args.restart_engine_with.as_deref(),
-        watched: jobs_under_test,
-        allow_commands: args.allow_commands,
-        ..RunOptions::new(&context.host(), &clusters, &reporter)
-    };
-    let outcome = runs::run_all(&options, runs).await;
-    args.fleet.finish(reporter, outcome, context)
-}
-
-/// Returns the clusters for runs on this machine, and the agents' files that they check.
-async fn prepare(
-    args: &RunArgs,
-    runs: &[ScenarioRun],
-    context: &Context,
-) -> Result<(ClusterSource, Vec<UserAgentConfig>), Failure> {
-    let snapshot = args
-        .upgrade
-        .snapshot
-        .as_deref()
-        .map(runs::read_snapshot)
-        .transpose()?;
-    let scenarios = || runs.iter().map(|run| &run.scenario);
-    let checks_files = scenarios().any(runs::checks_agent_files);
-    let mut agent_files = Vec::new();
-    if checks_files {
-        agent_files = args.upgrade.agent_files()?;
-    }
-    let boots = scenarios().any(|scenario| context.invocation.boots_for(scenario));
-    let target = args.target.or(boots.then_some(Where::Docker));
-    let is_demonstration = is_demonstration(context, runs);
-    let mut clusters = context
-        .cluster_source(args.on.clone(), &args.cluster, target, is_demonstration)
-        .await?;
-    let (mut written, host) = (Vec::new(), context.host());
-    if let ClusterSource::New { new, .. } = &mut clusters {
-        args.watched.add_client_data(&mut new.request, context)?;
-        if boots && let Some(dir) = &args.from {
-            let terraform = args.boot.terraform(dir, &args.cluster.network)?;
-            written = new.boot(&terraform, &host).await?;
-        }
-        if let Some(snapshot) = &snapshot {
-            check_region(&new.request, snapshot, context)?;
-        }
-        new.snapshot = snapshot;
-    }
-    if let Some(dir) = args.from.as_ref().filter(|_| checks_files) {
-        if !boots {
-            let terraform = args.boot.terraform(dir, &args.cluster.network)?;
-            written = terraform
-                .agent_files(args.cluster.request(RuntimeChoice::Docker)?, &host)
-                .await?;
-        }
-        if written.is_empty() {
-            let problem = format!(
-                "the user data of `{}` writes no files for an agent here",
-                dir.display()
-            );
-            return Err(Failure::input(problem).hint("--agent-config PATH"));
-        }
-        agent_files.extend(written);
-    }
-    Ok((clusters, agent_files))
 }

@@ -94,6 +94,7 @@ fn with_options_of(failed: &Report, context: &Context) -> Context {
         output::message(&format!("options:{repeat_options}"));
     }
     Context {
+        as_given: same.invocation.clone(),
         environment: context.environment.clone(),
         format: context.format,
         settings: context.settings.clone(),
