@@ -46,6 +46,7 @@ const ONLY_IN_BLOCK: &[(&str, &[&str])] = &[
     (CLUSTER, &["conformance"]),
     (CLUSTER, &["job", "test"]),
     ("fail_on", &["lint"]),
+    ("job", &["scenario", "new"]),
     ("once", &["plan"]),
     ("timeout", &["job", "run"]),
     ("timeout", &["plan"]),

@@ -35,13 +35,16 @@ pub struct WatchedJobs {
 /// What decides whether a job has failed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum JobStandard {
-    /// The steps of a scenario.
+    /// The steps of a scenario, and all mistakes that they bring out.
     #[default]
     #[serde(rename = "scenario")]
     Script,
     /// What its own file promises. An only instance may pause, and a job that has not run its programs has not passed.
     #[serde(rename = "app")]
     JobFile,
+    /// Only the steps of a scenario that submits the jobs itself. A diagnosis says why one has waited in vain.
+    #[serde(rename = "submitted")]
+    OwnSteps,
 }
 
 /// Whether a run starts the jobs itself.

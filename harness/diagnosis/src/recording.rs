@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::accepted::{AfterAccepted, take_accepted};
 use crate::untested::{blocked_for_scenario, take_untested, unfinished};
-use crate::{Diagnosis, RunObservations, diagnose};
+use crate::{Diagnosis, JobStandard, RunObservations, diagnose};
 
 /// What the runner and the watcher have seen. It contains the user's jobs with their secrets.
 #[derive(Serialize, Deserialize)]
@@ -28,6 +28,10 @@ impl WatchedRecording {
         criteria: &Criteria,
         findings: &mut Vec<RunFinding>,
     ) -> (Verdict, Option<String>) {
+        if self.seen.standard == JobStandard::OwnSteps {
+            return self.judge_by_steps(findings);
+        }
+
         let mut diagnoses = diagnose(&self.seen);
         if let Some(obstacle) = &self.run.obstacle {
             cast_doubt(&mut diagnoses, Diagnosis::fails, obstacle);
@@ -59,6 +63,24 @@ impl WatchedRecording {
 
         findings.splice(0..0, untested);
         let result = with_diagnoses(steps, diagnoses, judges_each, findings);
+        self.run.verdict_of(result, findings)
+    }
+
+    fn judge_by_steps(&self, findings: &mut Vec<RunFinding>) -> (Verdict, Option<String>) {
+        let mut steps = self.run.result();
+        let mut causes = Vec::new();
+        if let StepsResult::Failed { why, .. } = &mut steps {
+            if self.seen.has_waited {
+                causes.extend(diagnose(&self.seen).into_iter().find(Diagnosis::fails));
+            }
+            if let Some(blocked) = blocked_for_scenario(&self.seen) {
+                let text = causes
+                    .first_mut()
+                    .map_or(why, |cause| &mut cause.finding.text);
+                *text += &format!("; {blocked}");
+            }
+        }
+        let result = with_diagnoses(steps, causes, false, findings);
         self.run.verdict_of(result, findings)
     }
 

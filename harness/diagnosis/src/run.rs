@@ -27,12 +27,22 @@ pub enum JobsOfRun {
     /// The user has given some, but the scenario cannot run them.
     Ignored,
     Watched(Box<WatchedJobs>),
+    /// The scenario submits these itself.
+    Submitted(Box<WatchedJobs>),
 }
 
 impl JobsOfRun {
+    /// Returns the jobs that have taken the place of the scenario's sample service.
     pub fn watched(&self) -> Option<&WatchedJobs> {
         match self {
             Self::Watched(jobs) => Some(jobs),
+            Self::None | Self::Ignored | Self::Submitted(_) => None,
+        }
+    }
+
+    fn diagnosed(&self) -> Option<&WatchedJobs> {
+        match self {
+            Self::Watched(jobs) | Self::Submitted(jobs) => Some(jobs),
             Self::None | Self::Ignored => None,
         }
     }
@@ -66,8 +76,10 @@ impl PreparedRun {
         }
         let watched = self.jobs.watched();
         let mut request = self.request.clone();
+        if let Some(diagnosed) = self.jobs.diagnosed() {
+            request.own_jobs.clone_from(&diagnosed.jobs);
+        }
         if let Some(watched) = watched {
-            request.own_jobs.clone_from(&watched.jobs);
             request.judges_each_job = watched.judges_each;
             request.findings.push(watched.names());
             if !watched.can_go_on() {
@@ -93,7 +105,7 @@ impl PreparedRun {
     /// Plays the steps, and puts the verdict into the report. Returns what has happened to all allocations.
     async fn play(&self, started: &mut StartedRun<'_>) -> Vec<ReportedAllocation> {
         let watched = self.jobs.watched();
-        let mut watcher = FailureWatcher::new(watched.cloned());
+        let mut watcher = FailureWatcher::new(self.jobs.diagnosed().cloned());
         let run = started.play(&mut watcher).await;
 
         let report = &mut *started.report;
@@ -109,7 +121,7 @@ impl PreparedRun {
         let recording = WatchedRecording { run, seen };
         (report.verdict, report.reason) =
             recording.judge(&self.request.criteria, &mut report.findings);
-        reporting::add_lines_of_cause(&mut report.findings, watched);
+        reporting::add_lines_of_cause(&mut report.findings, self.jobs.diagnosed());
         if let Some(watched) = watched {
             if is_complete && watched.judges_each && recording.run.load.stall.is_none() {
                 report.add_passed_jobs();
@@ -125,7 +137,7 @@ impl PreparedRun {
     /// Returns how much of the user's jobs has taken part.
     fn tested(&self, allocations: &[ReportedAllocation]) -> Vec<RunFinding> {
         match &self.jobs {
-            JobsOfRun::None => Vec::new(),
+            JobsOfRun::None | JobsOfRun::Submitted(_) => Vec::new(),
             JobsOfRun::Ignored => vec![RunFindingKind::Tested.with("your jobs did not run")],
             JobsOfRun::Watched(jobs) => reporting::tested(&self.scenario, jobs, allocations),
         }

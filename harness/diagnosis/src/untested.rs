@@ -142,7 +142,7 @@ pub(crate) fn blocked_egress(instance: &Instance<'_>) -> Vec<Substitute> {
 
 /// Says what the closed network has kept the jobs of the scenario itself from reaching.
 pub(crate) fn blocked_for_scenario(seen: &RunObservations) -> Option<String> {
-    if !seen.jobs.is_empty() {
+    if !seen.jobs.is_empty() && seen.standard != JobStandard::OwnSteps {
         return None;
     }
 

@@ -201,6 +201,17 @@ pub struct ScenarioJobText {
     pub id: String,
     /// The job in HCL, with the values of its variables.
     pub hcl: String,
+    /// `None` for a built-in job.
+    pub file: Option<SubmittedFile>,
+}
+
+/// A job file of the user that a scenario submits.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SubmittedFile {
+    pub path: String,
+    /// As it is written.
+    pub text: String,
+    pub variables: serde_json::Map<String, serde_json::Value>,
 }
 
 /// The value of an argument.

@@ -114,6 +114,13 @@ impl UserJob {
         self.name() == other.name() && self.source.text == other.source.text
     }
 
+    /// Returns the job in the API's format, as far as that needs no Nomad.
+    pub fn to_json(&self) -> Result<serde_json::Value, Failure> {
+        let parsed = self.file.parsed();
+        parsed.map_err(|errors| super::wrong(self.name(), Some(&self.source), &errors))?;
+        Ok(self.file.to_json().unwrap_or_default())
+    }
+
     /// Returns whether a real Nomad has made a job of the file.
     pub fn is_parsed_by_nomad(&self) -> bool {
         self.file

@@ -86,6 +86,9 @@ impl<'o> ClusterSlot<'o> {
         {
             jobs_under_test.adapt_cluster(&mut request);
         }
+        if self.options.watched.is_none() {
+            size.submitted.adapt_cluster(&mut request);
+        }
         if let Some(supporting_jobs) = &new.supporting_jobs {
             supporting_jobs.add_client(&mut request);
         }

@@ -13,6 +13,7 @@ mod report_lock;
 mod reporter;
 mod selection;
 mod start_turns;
+mod submitted;
 pub(crate) mod workers;
 
 use std::path::Path;
@@ -31,6 +32,7 @@ pub use self::report_lock::ReportLock;
 use self::reporter::FILES;
 pub use self::reporter::{Reporter, RunsSummary};
 pub use self::selection::{ScenarioSelection, SelectedScenarios};
+pub use self::submitted::SubmittedFiles;
 pub use self::workers::{ClusterSource, RepeatOptions, RunOptions, run_all};
 use crate::failure::Failure;
 use crate::host::program;

@@ -14,7 +14,7 @@ use rehearse_nomad::time_scale::TimeScale;
 use rehearse_scenario::scenario::{Scenario, ToleratedLoss};
 
 use super::start_turns::StartTurns;
-use super::{BootedConfiguration, ScenarioRun, runs_on_configuration};
+use super::{BootedConfiguration, ScenarioRun, SubmittedFiles, runs_on_configuration};
 use crate::failure::Failure;
 use crate::job_test::{JobsUnderTest, SupportingJobs};
 use crate::newer_nomad;
@@ -54,6 +54,8 @@ pub struct Size {
     pub set: BTreeMap<String, String>,
     /// Whether the agents are those of `--from`.
     pub is_adopted: bool,
+    /// The job files of the scenario that it must fit.
+    pub submitted: SubmittedFiles,
 }
 
 impl Default for Size {
@@ -67,6 +69,7 @@ impl Default for Size {
             all_faults: false,
             set: BTreeMap::new(),
             is_adopted: false,
+            submitted: SubmittedFiles::default(),
         }
     }
 }
@@ -149,6 +152,9 @@ impl NewClusters {
             exact => fixed.unwrap_or(exact.map_or(size.clients.max(needed), agent_count)),
         };
         size.set = exact.set;
+        if size.clients > 0 {
+            size.submitted = SubmittedFiles::of(scenario);
+        }
         if !scenario.regions.is_empty() && self.request.spec.further_regions.is_empty() {
             // Only as many as needed, because every region gets them.
             size.clients = fixed.unwrap_or(needed);

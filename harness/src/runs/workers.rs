@@ -22,8 +22,9 @@ use rehearse_scenario::step::Step;
 use super::cluster_count::{self, ClusterCount};
 use super::cluster_slot::ClusterSlot;
 use super::history::History;
-use super::{NewClusters, Reporter, ScenarioRun, Size, own_jobs, passed};
+use super::{NewClusters, Reporter, ScenarioRun, Size, SubmittedFiles, own_jobs, passed};
 use crate::access::{nomad_variables, working_server};
+use crate::deploy::launch::JobInputs;
 use crate::failure::Failure;
 use crate::host::CallingProgram;
 use crate::ignored_settings;
@@ -67,6 +68,8 @@ pub struct RunOptions<'o> {
     pub restart_engine_with: Option<&'o str>,
     /// Jobs of the user that scenarios watch.
     pub watched: Option<&'o JobsUnderTest>,
+    /// What the job files that a scenario submits are given.
+    pub job_inputs: JobInputs,
     /// Whether the steps of scenario files may run commands on this machine.
     pub allow_commands: bool,
 }
@@ -88,6 +91,7 @@ impl<'o> RunOptions<'o> {
             cluster_count: ClusterCount::AtMost(1),
             restart_engine_with: None,
             watched: None,
+            job_inputs: JobInputs::default(),
             allow_commands: false,
         }
     }
@@ -455,6 +459,11 @@ async fn with_jobs(
             .prepare(scenario, each_run, jobs.findings),
         None => PreparedRun::without_jobs(scenario.clone(), each_run),
     };
+    if options.watched.is_none() && !cluster.has_snapshot() {
+        let progress = |line: &str| options.reporter.printer().progress(line);
+        let files = SubmittedFiles::of(scenario);
+        Box::pin(files.fit(&mut with_jobs, &options.job_inputs, cluster, &progress)).await?;
+    }
     let request = &mut with_jobs.request;
     request.has_job_files = options.watched.is_some();
     if let Some(jobs_under_test) = options.watched

@@ -12,6 +12,7 @@ mod logins;
 mod mutations;
 #[path = "../needs/mod.rs"]
 mod needs;
+mod presets;
 mod read_by_nomad;
 mod render;
 #[path = "../rewrite/mod.rs"]
@@ -30,6 +31,7 @@ fn main() {
         exposure::tests(),
         growth::tests(),
         hints::tests(),
+        presets::tests(),
         hostile_text::tests(),
         job_sources::tests(),
         jobs::tests(),

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use nomad_harness::{Cluster, ClusterBuilder, ClusterExt as _, Job};
+use nomad_harness::{Cluster, ClusterBuilder, ClusterExt as _, FailureKind, Job};
 use rehearse_cluster::cluster::BuilderInternals as _;
 use rehearse_nomad::poll::{PollOutcome, eventually};
 
@@ -14,6 +14,7 @@ crate::tests! {
     a_job_without_a_deployment_must_pass_its_checks: [Agents],
     a_job_without_a_deployment_must_pass_its_checks_on_nomad_itself: [Agents, Namespaces, Nomad, Nightly],
     job_run_prints_no_value_of_a_variable: [Agents],
+    deploy_reports_a_crashing_task_in_its_own_words_before_nomad_gives_up: [Agents, Long],
     a_task_that_nomad_has_killed_is_no_success: [Agents],
     a_task_that_nomad_has_killed_is_no_success_on_nomad_itself: [Agents, Namespaces, Nomad, Nightly],
 }
@@ -84,6 +85,45 @@ job "NAME" {
     }
   }
 }"#;
+
+/// Nomad would restart it for an hour.
+const CRASHING: &str = r#"
+job "api" {
+  group "g" {
+    restart {
+      attempts = 3600
+      interval = "2h"
+      delay    = "1s"
+    }
+    task "t" {
+      driver = "raw_exec"
+      config {
+        command = "/bin/sh"
+        args    = ["-c", "echo '`--timeout` must be positive' >&2; exit 2"]
+      }
+    }
+  }
+}"#;
+
+async fn deploy_reports_a_crashing_task_in_its_own_words_before_nomad_gives_up() {
+    let sandbox = Sandbox::new();
+    let cluster = sandbox
+        .builder()
+        .servers(1)
+        .clients(1)
+        .start()
+        .await
+        .unwrap();
+
+    let job = Job::file(write(&sandbox, "api.hcl", CRASHING));
+    let failure = cluster.deploy(job).await.err().unwrap();
+
+    // Without a result in time, it would be inconclusive.
+    assert_eq!(failure.kind(), FailureKind::Failed, "{failure}");
+    let text = failure.to_string();
+    assert!(text.contains("`--timeout` must be positive"), "{text}");
+    cluster.tear_down().await.unwrap();
+}
 
 fn write(sandbox: &Sandbox, name: &str, text: &str) -> PathBuf {
     let path = sandbox.folder.path().join(name);

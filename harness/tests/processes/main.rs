@@ -15,6 +15,7 @@ mod namespaces;
 #[path = "../needs/mod.rs"]
 mod needs;
 mod options;
+mod own_jobs;
 mod proxy;
 mod shrink;
 mod task_api;
@@ -56,6 +57,7 @@ fn main() {
             layout::tests(),
             namespaces::tests(),
             options::tests(),
+            own_jobs::tests(),
             proxy::tests(),
             shrink::tests(),
             task_api::tests(),

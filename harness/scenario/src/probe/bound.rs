@@ -72,7 +72,7 @@ impl CountBound {
         }
     }
 
-    pub(crate) fn lowest(self) -> usize {
+    pub fn lowest(self) -> usize {
         match self {
             Self::Exactly(count) => count,
             Self::Between { at_least, .. } => at_least,

@@ -6,7 +6,9 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use futures::future::join_all;
+use rehearse_job::http_check::PortCheck;
 use rehearse_job::json::{list, text};
+use rehearse_job::{ServiceEndpoint, endpoint};
 use rehearse_nomad::client::types::{AllocStub, Allocation};
 use rehearse_nomad::client::{ApiError, Query, segment};
 use rehearse_nomad::directory::AgentDirectory;
@@ -17,6 +19,7 @@ use serde_json::Value;
 
 use super::evidence::{Grounds, of_answering};
 use super::health::{self, AllocationCheckStatus, AllocationHealth};
+use super::http::HttpProbeFailure;
 use super::other_job::{SAMPLE_COUNT, SAMPLE_PORT};
 use super::own_services::instances_that;
 use super::{Condition, CountBound, OtherJob, OwnJobProbe, Probe, deployment, http};
@@ -26,7 +29,8 @@ use crate::step::StepContext;
 
 pub(super) const WORD: Keyword<Condition> = Keyword {
     name: "service",
-    about: "this many instances of a job are healthy, and each responds to HTTP requests",
+    about: "this many instances of a job are healthy, and each passes the health check that its job has for the port; without one, \
+            or with `version`, it must respond to `GET /`",
     args: &[
         ArgumentSyntax::required("job", ArgumentType::Job, "the job"),
         ArgumentSyntax::required("port", ArgumentType::Port, "the label of the port"),
@@ -82,13 +86,20 @@ impl fmt::Display for ServiceProbe {
 impl Probe for ServiceProbe {
     /// Checks that exactly `instances` instances are healthy and that each answers, with `version` if it is
     /// given. Bounds are for those that answer like this, whatever the others do.
-    async fn look(&self, _: &StepContext<'_>, agents: &AgentDirectory) -> PollOutcome<String> {
+    async fn look(
+        &self,
+        context: &StepContext<'_>,
+        agents: &AgentDirectory,
+    ) -> PollOutcome<String> {
         let job = self.job.as_str();
         let instances = self.instances;
         let allocations = answer!(agents.job_allocations(job).await);
         let running = allocations.iter().filter(|alloc| alloc.is_running());
-        let version = self.version.as_deref();
-        let checks = running.map(|alloc| check_instance(agents, alloc, &self.port, version));
+        let question = match self.version.as_deref() {
+            None if context.is_submitted_file(job) => Question::OwnCheck,
+            version => Question::Page { version },
+        };
+        let checks = running.map(|alloc| check_instance(agents, alloc, &self.port, question));
         let answers = join_all(checks).await;
         let answers: Vec<_> = answers.into_iter().flatten().collect();
         let healthy = answers.len();
@@ -137,12 +148,21 @@ impl Probe for ServiceProbe {
     }
 }
 
+/// What each instance is asked.
+#[derive(Clone, Copy)]
+enum Question<'v> {
+    /// The health check of its job, if that has one for the port.
+    OwnCheck,
+    /// `GET /`, whose response must have this version.
+    Page { version: Option<&'v str> },
+}
+
 /// Returns the result for one instance; `None` if it does not count as healthy.
 async fn check_instance(
     agents: &AgentDirectory,
     alloc: &AllocStub,
     port: &str,
-    version: Option<&str>,
+    question: Question<'_>,
 ) -> Option<Result<(), String>> {
     let name = &alloc.name;
     let placed = match VersionedAllocation::read(agents, &alloc.id).await {
@@ -152,6 +172,20 @@ async fn check_instance(
     if placed.health(alloc) != AllocationHealth::Works {
         return None;
     }
+    let version = match question {
+        Question::OwnCheck if let Some(endpoint) = placed.checked_endpoint(port) => {
+            let answer = placed
+                .ask(agents, &endpoint.check_port, &endpoint.check)
+                .await?;
+            return Some(
+                answer
+                    .map(drop)
+                    .map_err(|error| format!("`{name}`: {error}")),
+            );
+        }
+        Question::OwnCheck => None,
+        Question::Page { version } => version,
+    };
     let Some(at) = placed.address(port).at else {
         return Some(Err(format!("`{name}` has no port `{port}`")));
     };
@@ -223,6 +257,25 @@ impl VersionedAllocation {
         let mut groups = list(&self.job, "TaskGroups").iter();
         let group = groups.find(|group| group["Name"] == self.allocation.task_group);
         group.unwrap_or(&Value::Null)
+    }
+
+    /// Returns the service of a port, if its job has a health check that we can repeat.
+    pub(crate) fn checked_endpoint(&self, port: &str) -> Option<ServiceEndpoint> {
+        let mut all = endpoint::of_job(&self.job, &[]).into_iter();
+        all.find(|to| {
+            to.group == self.allocation.task_group && to.service.port == port && !to.is_optional
+        })
+    }
+
+    /// Returns `None` if it has no such port.
+    pub(crate) async fn ask(
+        &self,
+        agents: &AgentDirectory,
+        port: &str,
+        question: &PortCheck,
+    ) -> Option<Result<String, HttpProbeFailure>> {
+        let port = http::TaskPort::of(agents, self.address(port).at?);
+        Some(port.ask(question, ANSWER_WITHIN).await)
     }
 
     fn is_in_deployment(&self) -> bool {

@@ -278,6 +278,7 @@ mod tests {
         let mut target = FakeTarget::start(Duration::from_millis(50), Defects::default()).await;
         target.journal = Some(folder.path().join("heal.journal"));
         let submit = Step::Submit(Submit {
+            own: None,
             name: "whoami".into(),
             hcl: "job \"whoami\" {}".into(),
             to: None,

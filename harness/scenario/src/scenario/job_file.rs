@@ -18,7 +18,7 @@ use super::library;
 use super::problem::ScenarioProblem;
 use super::reader::{Reader, Span};
 use super::value::{kind_of, root_and_name};
-use crate::grammar::ScenarioJobText;
+use crate::grammar::{ScenarioJobText, SubmittedFile};
 use crate::step::{Step, Submit};
 
 /// What a script must know about a job.
@@ -162,11 +162,17 @@ impl Reader<'_> {
             return None;
         }
         let values = Values {
-            files: vec![ValuesFile::of("variables", given)],
+            files: vec![ValuesFile::of("variables", given.clone())],
             ..Values::default()
         };
+        let is_of_user = self.folder.is_some() && !library::is_built_in_job(&job.name, &job.text);
         match jobspec::complete(&job.text, &values) {
             Ok(hcl) => Some(ScenarioJobText {
+                file: is_of_user.then_some(SubmittedFile {
+                    path: job.file,
+                    text: job.text,
+                    variables: given,
+                }),
                 name: job.name,
                 id: job.id,
                 hcl,

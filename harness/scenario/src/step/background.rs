@@ -8,6 +8,7 @@ use serde::Serialize;
 
 use super::{Action, BlockLabelKind, Step, StepContext, StepError, StepSyntax};
 use crate::grammar::Topic;
+use crate::probe::service::VersionedAllocation;
 use crate::workload::{HttpLoad, RunningWorkload, Workload, WorkloadContext, load, rollout};
 
 pub(super) const START: StepSyntax = StepSyntax {
@@ -63,8 +64,56 @@ impl fmt::Display for Start {
     }
 }
 
+impl Start {
+    /// Returns the load for a job of the user whose instances show that `GET /` is no request for them.
+    async fn load_of_health_checks(&self, context: &StepContext<'_>) -> Option<HttpLoad> {
+        let Workload::Load {
+            job,
+            port,
+            rate,
+            tolerant,
+        } = &self.workload
+        else {
+            return None;
+        };
+        if !context.is_submitted_file(job) {
+            return None;
+        }
+
+        let agents = &context.agents;
+        let allocations = agents.job_allocations(job).await.ok()?;
+        for alloc in allocations.iter().filter(|alloc| alloc.is_running()) {
+            let placed = VersionedAllocation::read(agents, &alloc.id).await.ok()?;
+            let Some(endpoint) = placed.checked_endpoint(port) else {
+                continue;
+            };
+            let failure = placed.ask(agents, port, &PortCheck::Sample).await?.err()?;
+            // An error of the server is what the load is there to find.
+            let lacks_page = failure.status().is_none_or(|status| status < 500);
+            let passes_check = placed
+                .ask(agents, &endpoint.check_port, &endpoint.check)
+                .await?
+                .is_ok();
+            return (lacks_page && passes_check).then(|| HttpLoad {
+                question: endpoint.check,
+                ..HttpLoad::of_script(job.clone(), endpoint.check_port, *rate, *tolerant)
+            });
+        }
+        None
+    }
+}
+
 impl Action for Start {
     async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
+        if let Some(load) = self.load_of_health_checks(context).await {
+            let step = StartLoad {
+                load: Box::new(load),
+            };
+            let seen = step.run(context).await?;
+            return Ok(format!(
+                "{seen}; it has no page `/`, so its health check is asked"
+            ));
+        }
         let running = self.workload.start(workload_context(context));
         Ok(add(context, None, running).await)
     }

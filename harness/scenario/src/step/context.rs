@@ -114,6 +114,8 @@ pub(super) struct SharedState {
     pub has_containers: bool,
     /// Whether a job that names the socket of the Task API was submitted.
     pub uses_task_api: bool,
+    /// The IDs of the jobs that a `submit` has taken from a file of the user.
+    pub submitted_files: BTreeSet<String>,
     pub measures: Vec<Measure>,
     pub jobs: Vec<JobToRemove>,
     pub registered: Vec<Registered>,

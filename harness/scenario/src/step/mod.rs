@@ -126,7 +126,7 @@ pub use restart::Restart;
 pub(crate) use saved::placeholder;
 pub use secret::Secret;
 pub use stop_allocations::StopAllocations;
-pub use submit::{Register, Submit};
+pub use submit::{OwnSubmission, Register, Submit};
 pub use syntax::{ArgumentDependency, BlockLabel, BlockLabelKind, ParsedStepBlock, StepSyntax};
 pub use unplaced::UnplacedGroup;
 pub use upgrade::Upgrade;

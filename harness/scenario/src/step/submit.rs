@@ -12,7 +12,7 @@ use super::error::NOT_IMPLEMENTED;
 use super::write::{Resend, write};
 use super::{Action, Step, StepContext, StepError, StepSyntax};
 use crate::failure_kind::StepFailureKind;
-use crate::grammar::{ArgumentSyntax, ArgumentType, Topic};
+use crate::grammar::{ArgumentSyntax, ArgumentType, SubmittedFile, Topic};
 use crate::guard::JobOwnership;
 use crate::scenario::{is_built_in_job, job_id};
 
@@ -41,6 +41,11 @@ pub(super) const FORM: StepSyntax = StepSyntax {
             ArgumentType::Flag,
             "`true`: Nomad must respond with an error instead of accepting the job",
         ),
+        ArgumentSyntax::optional(
+            "as_written",
+            ArgumentType::Flag,
+            "`true`: neither the cluster nor the job is [fitted](writing-scenarios.md#submit-your-job) to the other",
+        ),
     ],
     example: r#"submit {
   job = builtin.whoami
@@ -52,6 +57,11 @@ pub(super) const FORM: StepSyntax = StepSyntax {
             hcl: job.hcl,
             to: statement.args.opt_text("to"),
             refused: statement.args.is_on("refused"),
+            own: job.file.map(|file| OwnSubmission {
+                file,
+                is_as_written: statement.args.is_on("as_written"),
+                fitted: None,
+            }),
         })
     },
     ..StepSyntax::USUAL
@@ -69,6 +79,18 @@ pub struct Submit {
     pub to: Option<String>,
     /// Whether Nomad must refuse the job.
     pub refused: bool,
+    /// `None` for a built-in job.
+    #[serde(skip)]
+    pub own: Option<OwnSubmission>,
+}
+
+/// What a step `submit` knows about a job file of the user.
+#[derive(Clone, Debug, PartialEq)]
+pub struct OwnSubmission {
+    pub file: SubmittedFile,
+    pub is_as_written: bool,
+    /// The job in the API's format, after it was fitted to the cluster.
+    pub fitted: Option<Value>,
 }
 
 impl fmt::Display for Submit {
@@ -95,11 +117,17 @@ impl Action for Submit {
                 Some(region) => api.in_region(region),
                 None => api,
             };
-            let mut job = api.parse_job(hcl).await?;
+            let mut job = match self.own.as_ref().and_then(|own| own.fitted.clone()) {
+                Some(fitted) => fitted,
+                None => api.parse_job(hcl).await?,
+            };
             if is_built_in_job(name, hcl) {
                 context.target.fit_sample_job(&mut job);
             }
             let id = job.get("ID").and_then(Value::as_str).unwrap_or_default();
+            if self.own.is_some() {
+                context.lock().submitted_files.insert(id.to_owned());
+            }
             let job_scene = &target_scene.in_namespace(context.namespace_for(&job));
             let api = api.in_namespace(job_scene.agents.namespace());
             let submission = json!({ "Source": hcl, "Format": "hcl2", "VariableFlags": {} });
@@ -122,6 +150,13 @@ impl Action for Submit {
 
     fn jobs(&self) -> Vec<String> {
         job_id(&self.hcl).into_iter().collect()
+    }
+}
+
+impl StepContext<'_> {
+    /// Returns whether a `submit` has taken a job from a file of the user.
+    pub(crate) fn is_submitted_file(&self, job: &str) -> bool {
+        self.lock().submitted_files.contains(job)
     }
 }
 

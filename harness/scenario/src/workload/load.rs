@@ -148,7 +148,7 @@ impl AllowedRequestLoss {
 pub struct HttpLoad {
     pub job: String,
     /// The label of the port.
-    pub(super) port: String,
+    pub port: String,
     /// Requests per second.
     pub rate: u32,
     pub question: PortCheck,
@@ -157,16 +157,16 @@ pub struct HttpLoad {
     #[serde(skip)]
     pub may_lack_instance: bool,
     /// The service, if it is one of the user's.
-    pub(super) endpoint: Option<ServiceEndpoint>,
+    pub endpoint: Option<ServiceEndpoint>,
     /// Whether it only repeats the service's health check.
     pub is_check: bool,
     /// The beginning of the names of its measurements.
-    pub(super) prefix: String,
+    pub prefix: String,
     /// What the instances of the job's next version get, if the user has given one.
     pub next: Option<Box<Self>>,
     /// The name by which a test has asked for the service. It is looked up in each version of the job.
     #[serde(skip)]
-    pub(super) route: Option<String>,
+    pub route: Option<String>,
 }
 
 impl HttpLoad {

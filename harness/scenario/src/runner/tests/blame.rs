@@ -14,6 +14,7 @@ fn wait_for(that: Condition, when: When, time: Duration) -> Step {
 
 fn submit_text(hcl: &str) -> Step {
     Step::Submit(Submit {
+        own: None,
         name: "mine".into(),
         hcl: hcl.into(),
         to: None,

@@ -170,6 +170,7 @@ async fn only_a_refusal_of_the_job_passes_a_step_that_expects_one() {
         ("answer-501", Verdict::Skipped),
     ] {
         let step = Step::Submit(Submit {
+            own: None,
             name: job.into(),
             hcl: format!("job \"{job}\" {{}}"),
             refused: true,

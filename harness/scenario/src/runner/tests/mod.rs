@@ -101,6 +101,7 @@ fn load() -> Workload {
 
 fn submit() -> Step {
     Step::Submit(Submit {
+        own: None,
         name: "whoami".into(),
         hcl: HCL.into(),
         to: None,

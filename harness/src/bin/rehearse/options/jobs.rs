@@ -148,6 +148,14 @@ impl WatchArgs {
         self.files.add_client_data(request, &context.invocation)
     }
 
+    /// Returns what the job files of scenarios are given.
+    pub fn inputs_for_submitted(&self) -> Result<JobInputs, Failure> {
+        if self.has_jobs() {
+            return Ok(JobInputs::default());
+        }
+        self.files.given()
+    }
+
     pub fn has_jobs(&self) -> bool {
         !self.files.job_files.is_empty()
     }

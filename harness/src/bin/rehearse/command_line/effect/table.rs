@@ -1,6 +1,6 @@
 //! When options cannot take effect. The first rule that applies gives the reason.
 
-use nomad_harness::runs::checks_agent_files;
+use nomad_harness::runs::{SubmittedFiles, checks_agent_files};
 use rehearse_nomad::target::Capability;
 use rehearse_scenario::scenario::{APP, Scenario};
 use rehearse_scenario::step::Step;
@@ -39,6 +39,7 @@ pub(super) const COMPANIONS: &str = "consul consul-binary consul-version consul-
 const TERRAFORM: &str = "var-file assume download boot-image real-packages leave-out";
 /// How `--from` starts the agents.
 const BOOT: &str = "only-region static-join";
+const FOR_JOBS: &str = "nomad-var acl-policy fact";
 const FLEET: &str = "namespace node-pool program workers";
 const ATTACH: &str = "attach attach-tag";
 
@@ -204,8 +205,23 @@ pub(super) const RULES: &[Rule] = &[
     Rule {
         commands: &["up", "run"],
         when: |given| !given.has("job"),
-        options: These(&["nomad-var acl-policy fact skip-job render"]),
+        options: These(&["skip-job render"]),
         why: "without `--job`",
+    },
+    Rule {
+        commands: &["up"],
+        when: |given| !given.has("job"),
+        options: These(&[FOR_JOBS]),
+        why: "without `--job`",
+    },
+    Rule {
+        commands: &["run"],
+        when: |given| {
+            !given.has("job")
+                && given.no_scenario(|scenario| !SubmittedFiles::of(scenario).is_empty())
+        },
+        options: These(&[FOR_JOBS]),
+        why: "without `--job`, or a scenario that waits for a job file of yours",
     },
     Rule {
         commands: &["up", "run"],

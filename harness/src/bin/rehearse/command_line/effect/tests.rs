@@ -33,7 +33,7 @@ const WITHOUT_RULE: &[(&str, &str)] = &[
     ("report serve", "port"),
     ("scenario check", "var"),
     ("scenario show", "source"),
-    ("scenario new", "folder"),
+    ("scenario new", "folder job"),
     ("scenario fmt", "check"),
     (
         "job check",
@@ -59,7 +59,7 @@ const WITHOUT_RULE: &[(&str, &str)] = &[
     ),
     (
         "job test",
-        "job-network var var-file seed jobs strict report timeout render allow-commands",
+        "job-network var var-file seed jobs strict report timeout render allow-commands cluster keep",
     ),
     ("job status", "cluster"),
     ("job logs", "cluster task follow tail"),
@@ -286,4 +286,40 @@ fn an_option_is_not_repeated_without_the_one_that_gave_it_an_effect() {
     let line = "run job-rollout --engine binary --upgrade-to 1.11.3 --releases a";
     let options = repeat::options(&parse("", line));
     assert_eq!(options, " --engine binary");
+}
+
+#[test]
+fn a_preset_without_effect_is_dropped_before_the_command_gets_it() {
+    for (file, line, expected) in [
+        ("attach = \"infra\"", "run leader-failover", &["attach"][..]),
+        (
+            "attach = \"infra\"",
+            "run leader-failover --target aws",
+            &[],
+        ),
+        (
+            "run { jobs = 2 }",
+            "run leader-failover --target nomad",
+            &["jobs"],
+        ),
+        ("run { jobs = 2 }", "run leader-failover", &[]),
+        // `fact` would have no effect only on the live cluster, which gives way.
+        (
+            "target = \"aws\"\nfact = [\"a\"]",
+            "run app --job a --cluster mine",
+            &["target"],
+        ),
+    ] {
+        let dropped = parse(file, line).presets_without_effect();
+        assert_eq!(dropped, expected, "{file}: {line}");
+
+        let command = settings::tests::without_environment(file);
+        let command = settings::without_presets(command, "run", &dropped);
+        let words = std::iter::once("rehearse").chain(line.split(' '));
+        let rest = CommandInvocation::new(&command.try_get_matches_from(words).unwrap());
+        assert!(
+            expected.iter().all(|option| !rest.has(option)),
+            "{file}: {line}"
+        );
+    }
 }

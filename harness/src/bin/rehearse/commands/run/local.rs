@@ -43,6 +43,7 @@ pub(super) async fn run(
         mode,
         ..TerminalPrinter::new(context.format, args.steps)
     };
+    let job_inputs = args.watched.inputs_for_submitted()?;
     let secrets = add_job_secrets(context.secrets(), jobs_under_test);
     let reporter = match jobs_under_test.filter(|jobs| jobs.has_since()) {
         Some(jobs) => Reporter::for_jobs(
@@ -89,6 +90,7 @@ pub(super) async fn run(
         cluster_count: jobs.into(),
         restart_engine_with: args.restart_engine_with.as_deref(),
         watched: jobs_under_test,
+        job_inputs,
         allow_commands: args.allow_commands,
         ..RunOptions::new(&context.host(), &clusters, &reporter)
     };

@@ -1,5 +1,7 @@
 //! `rehearse scenario`.
 
+mod new;
+
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -20,9 +22,6 @@ use crate::context::Context;
 use crate::options::scenarios::ScenarioArgs;
 use crate::print::lists;
 use crate::print::output::{self, OutputFormat};
-
-/// The content of a new scenario file.
-const TEMPLATE: &str = include_str!("template.scenario.hcl");
 
 /// Write and check scenarios.
 ///
@@ -58,6 +57,9 @@ enum Command {
         /// Directory for the file.
         #[arg(long, value_name = "DIR", default_value = SCENARIO_FOLDER)]
         folder: PathBuf,
+        /// Write it for this job file [default: a sample service].
+        #[arg(long, value_name = "FILE")]
+        job: Option<PathBuf>,
     },
     /// Format scenario files.
     Fmt {
@@ -89,7 +91,7 @@ pub fn run(args: ScenarioCommandArgs, context: &Context) -> Result<ExitCode, Fai
         }
         Command::List => list(context.format)?,
         Command::Show { which, source } => show(&which, source, context)?,
-        Command::New { name, folder } => new(&name, &folder)?,
+        Command::New { name, folder, job } => new::write(&name, &folder, job.as_deref())?,
         Command::Fmt { files, check } => return format_files(files, check),
     }
     Ok(ExitCode::SUCCESS)
@@ -176,32 +178,6 @@ fn steps(all: &[Step], prefix: &str, lines: &mut Vec<String>) {
     }
 }
 
-fn new(name: &str, folder: &Path) -> Result<(), Failure> {
-    let is_legal = name
-        .chars()
-        .all(|c| matches!(c, 'a'..='z' | '0'..='9' | '-'));
-    if name.is_empty() || !is_legal {
-        return Err(Failure::input(format!(
-            "invalid scenario name `{name}`: use lower-case letters, digits and dashes"
-        )));
-    }
-    let path = folder.join(format!("{name}{}", scenario::ENDING));
-    if path.exists() {
-        let shown = path.display();
-        return Err(Failure::input(format!("`{shown}` already exists")));
-    }
-    let written = std::fs::create_dir_all(folder)
-        .and_then(|()| std::fs::write(&path, TEMPLATE.replace("NAME", name)));
-    written.map_err(|error| {
-        Failure::environment(format!("cannot write `{}`: {error}", path.display()))
-    })?;
-    output::text(&format!(
-        "{}\nrehearse scenario check {name}\nrehearse run {name}",
-        path.display()
-    ));
-    Ok(())
-}
-
 /// Formats files, or only checks them. Prints the names of those that were not formatted.
 fn format_files(named: Vec<PathBuf>, check: bool) -> Result<ExitCode, Failure> {
     let mut files = if named.is_empty() {
@@ -264,14 +240,17 @@ mod tests {
     #[test]
     fn a_new_scenario_is_valid_and_formatted() {
         let folder = tempfile::tempdir().expect("a temporary folder");
-        new("mine", folder.path()).expect("it can be written");
+        new::write("mine", folder.path(), None).expect("it can be written");
         let path = folder.path().join("mine.scenario.hcl");
         let script = scenario::ScenarioSource::at(&path).expect("it was written");
         let scenario = script.read(&Default::default()).expect("it is valid");
         assert_eq!(scenario.name, "mine");
         let formatted = scenario::format("x", &script.text).expect("it is HCL");
         assert_eq!(formatted, script.text);
-        assert!(new("mine", folder.path()).is_err(), "it already exists");
-        assert!(new("My Own", folder.path()).is_err());
+        assert!(
+            new::write("mine", folder.path(), None).is_err(),
+            "it already exists"
+        );
+        assert!(new::write("My Own", folder.path(), None).is_err());
     }
 }

@@ -8,21 +8,7 @@ scenario "NAME" {
     clients = 3
   }
 
-  # For your own job: job = "../jobs/web.nomad.hcl", relative to this file.
-  submit {
-    job = builtin.whoami
-  }
-  expect "deployment" {
-    job = "whoami"
-  }
-
-  # Runs in the background until `stop`.
-  start "load" {
-    job  = "whoami"
-    port = "http"
-    rate = var.requests
-  }
-
+${start}
   inject "kill" {
     on = follower
   }
@@ -33,16 +19,4 @@ scenario "NAME" {
   expect "voters" {
     measured_as = "voter_again_ms"
   }
-
-  stop {}
-
-  measure "requests_lost" {
-    at_most = 0
-  }
-}
-
-variable "requests" {
-  type        = number
-  default     = 50
-  description = "Requests a second to the service."
-}
+${end}
