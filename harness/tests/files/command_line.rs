@@ -115,7 +115,7 @@ fn a_setting_goes_to_the_commands_for_which_it_has_that_meaning() {
     let block = "lint { job = [\"jobs\"] }";
     expect(block, "rehearse lint tf", 40, "web.nomad.hcl");
     expect("", "REHEARSE_VERBOSE=1 rehearse lint tf", 0, "");
-    let commands = "up, run, soak\n";
+    let commands = "up, run, soak, job test\n";
     expect("keep = true", "rehearse config show", 0, commands);
 }
 

@@ -69,7 +69,7 @@ fn each_option_in_the_response_to_a_bad_job_exists() {
 
 fn each_option_in_the_messages_of_job_test_exists() {
     const DIRECTORIES: &str =
-        "src/deploy src/job_test scenario/src/job_test scenario/src/job plan/src/job_check";
+        "src/deploy src/job_test diagnosis/src job-test/src job/src plan/src/job_check";
     /// The options in messages that `job test` never prints, each with its file and a command that does.
     const OF_OTHER_COMMANDS: &[(&str, &str, &str)] = &[("--job", "jobs_under_test.rs", "run")];
 
@@ -85,7 +85,12 @@ fn each_option_in_the_messages_of_job_test_exists() {
             let source = std::fs::read_to_string(&path).unwrap();
             let code = regex!(r"(?m)^\s*//.*|(?s)#\[cfg\(test\)\]\nmod tests \{.*")
                 .replace_all(&source, "");
-            for option in suggested(&code).difference(&known) {
+            let mut options = suggested(&code);
+            for found in regex!(r"UserOption::(\w+)").captures_iter(&code) {
+                let words = regex!("[A-Z]").replace_all(&found[1], "-$0");
+                options.insert(format!("-{}", words.to_lowercase()));
+            }
+            for option in options.difference(&known) {
                 unknown.insert((option.clone(), name.clone()));
             }
         }

@@ -388,7 +388,7 @@ pub(crate) mod tests {
             ("job run", "a.hcl", "timeout", "timeout"),
             ("plan", "--run", "timeout", "timeout"),
             ("plan", "--run", "boot_image", "boot_image"),
-            ("lint", "a", "job", "job"),
+            ("scenario new", "a", "job", "job"),
             ("run", "a", "cluster", "on"),
             ("soak", "--for=1m", "cluster", "on"),
             ("conformance", "--list", "cluster", "on"),
