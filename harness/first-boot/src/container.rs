@@ -16,7 +16,7 @@ use rehearse_shell::file_name;
 use super::disk::MachineDisk;
 use super::files::{self, BootFile, Files, Names};
 use super::recording::StoredBootedWithDisk;
-use super::scripts::{self, BootScripts, for_container, from_container};
+use super::scripts::BootScripts;
 use super::second_run::compare_runs;
 use super::shims::{REPLACED, SHIM, WRAPPED};
 use super::trace::{self, FailedCommand, LastLine};
@@ -24,6 +24,8 @@ use super::{
     Again, BootError, BootOptions, BootableMachine, BootedMachine, ScriptEnd, ScriptRun, WentOn,
     as_written, log, missing, real,
 };
+use crate::paths::{for_container, from_container};
+use crate::user_data;
 
 /// The search path for programs. The shims come first.
 const PATH: &str =
@@ -151,8 +153,8 @@ impl Container<'_> {
             first,
             again,
             files: files.into_values().collect(),
-            unread: scripts::unsupported(&subject.user_data),
-            notes: scripts::notes(&subject.user_data),
+            unread: user_data::unsupported(&subject.user_data),
+            notes: user_data::notes(&subject.user_data),
         })
     }
 

@@ -5,7 +5,7 @@ use std::io::{self, Read as _};
 
 use serde::{Deserialize, Serialize};
 
-use crate::scripts::from_container;
+use crate::paths::from_container;
 
 /// How many links a path may pass, as in Linux.
 const LINKS_MAX: usize = 40;

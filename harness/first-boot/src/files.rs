@@ -139,7 +139,7 @@ pub(super) fn unpack(root: &str, tar: &[u8], names: &Names) -> std::io::Result<V
         let text = String::from_utf8(content)
             .ok()
             .filter(|_| bytes <= TEXT_MAX)
-            .map(|text| super::scripts::from_container(&text));
+            .map(|text| crate::paths::from_container(&text));
         files.push(BootFile {
             path,
             mode: format!("{mode:04o}"),

@@ -19,6 +19,7 @@ mod in_container;
 mod log;
 pub mod machines;
 mod missing;
+mod paths;
 pub mod real;
 pub mod recording;
 mod scripts;
@@ -27,6 +28,7 @@ mod shims;
 mod subjects;
 mod text;
 mod trace;
+mod user_data;
 pub mod verdict;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -45,10 +47,10 @@ pub(crate) use self::agent::{
 pub(crate) use self::attempts::boot;
 pub use self::files::BootFile;
 pub use self::log::{ShimCall, ShimCallKind};
-pub(crate) use self::scripts::{installs_nomad, nothing_to_run};
 pub(crate) use self::subjects::subjects;
 pub(crate) use self::text::outcome;
 pub use self::text::render;
+pub(crate) use self::user_data::{installs_nomad, nothing_to_run};
 
 /// Returns the missing programs, users and files that made the user data fail.
 pub(crate) fn all_missing(booted: &BootedMachine) -> BTreeSet<String> {
@@ -314,8 +316,9 @@ impl BootedMachine {
 
 #[cfg(test)]
 mod tests {
-    use super::scripts::{BootScripts, installs_nomad, notes};
+    use super::scripts::BootScripts;
     use super::*;
+    use crate::user_data::{installs_nomad, notes};
 
     #[test]
     fn the_first_line_of_a_part_selects_its_shell() {
@@ -331,7 +334,10 @@ mod tests {
         assert_eq!(first("#!/usr/bin/env bash\n"), expected("000.bash", ""));
         let config = "#cloud-config\nruncmd: [ls]\nusers: []\n";
         assert_eq!(first(config), expected("000.sh", ""));
-        assert_eq!(scripts::unsupported(config), ["`users` of `#cloud-config`"]);
+        assert_eq!(
+            user_data::unsupported(config),
+            ["`users` of `#cloud-config`"]
+        );
         assert_eq!(nothing_to_run("#!/bin/sh\n"), None);
         let reason = nothing_to_run("echo hi > /etc/hi\n").unwrap();
         assert!(

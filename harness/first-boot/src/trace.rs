@@ -202,6 +202,7 @@ mod tests {
 
     fn last(trace: &str, name: &str, text: &str, last: LastLine) -> Option<usize> {
         let part = Script {
+            shell: crate::scripts::Shell::Bash,
             name: name.to_owned(),
             flags: String::new(),
             text: text.to_owned(),

@@ -6,7 +6,7 @@ use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject};
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_plan::aws::PlannedMachine;
 
-use crate::scripts::without_our_paths;
+use crate::paths::without_our_paths;
 
 /// The topic of a failure that no image could mend.
 const ANY_IMAGE: &str = "any-image";

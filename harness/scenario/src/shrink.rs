@@ -1,15 +1,17 @@
 //! Finds the smallest version of a failing scenario: removes steps as long as it still fails in the same way.
 
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::path::Path;
+
 use hcl_edit::Span as _;
-use hcl_edit::structure::{Body, Structure};
 use rehearse_hcl::text;
 
+use crate::fault::Fault;
+use crate::probe::Condition;
 use crate::report::{Report, Verdict};
-use crate::scenario::{self, ScriptError};
-use crate::step::{FORMS, disturbs_cluster};
-
-/// The name in `begins` and `ends` for everything that `start` starts and `stop` stops.
-const WORKLOADS: &str = "workloads";
+use crate::scenario::{self, OTHER_BLOCKS, ScriptError};
+use crate::step::Step;
 
 /// A script whose steps can be removed.
 #[derive(Clone, Debug)]
@@ -20,86 +22,90 @@ pub struct ShrinkableScript {
 
 #[derive(Clone, Debug)]
 struct ScriptStep {
+    step: Step,
     /// Its position in the text, including the comments before it.
-    span: (usize, usize),
-    /// Whether it disturbs the cluster. Without such steps, a correct scenario passes.
-    is_fault: bool,
-    /// Whether it only waits.
-    is_pause: bool,
-    /// Whether it starts or stops workloads, or submits a job that they may use.
-    is_workload: bool,
-    /// The fault that it injects, or [`WORKLOADS`].
-    begins: Option<String>,
-    /// The fault that it heals, or [`WORKLOADS`].
-    ends: Option<String>,
-    /// Its argument `job`, unless that is a file.
+    span: Range<usize>,
+    /// The job that it defines, changes or checks.
     job: Option<String>,
-    /// Whether it describes the cluster. On another one, nothing could be compared.
-    is_cluster: bool,
-    /// Whether it describes its job completely.
-    defines_job: bool,
-    /// Whether it is `expect "settled"`.
-    settles: bool,
+}
+
+/// What lasts from one step until another ends it.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Activity {
+    Fault(Fault),
+    Workloads,
+}
+
+impl ScriptStep {
+    fn new(step: Step, span: Range<usize>) -> Self {
+        // A job file may be needed by steps that name no job, and a fault may hit any job.
+        let is_for_all =
+            matches!(step, Step::Submit(_)) || step.agents().is_some() || !step.inner().is_empty();
+        let job = step.jobs().pop().filter(|_| !is_for_all);
+        Self { step, span, job }
+    }
+
+    fn begins(&self) -> Option<Activity> {
+        match &self.step {
+            Step::Inject(inject) => Some(Activity::Fault(inject.fault)),
+            Step::Drain(_) => Some(Activity::Fault(Fault::Drain)),
+            Step::Start(_) | Step::Load(_) => Some(Activity::Workloads),
+            _ => None,
+        }
+    }
+
+    fn ends(&self) -> Option<Activity> {
+        match &self.step {
+            Step::Heal(heal) => Some(Activity::Fault(heal.fault)),
+            Step::StopAll(_) => Some(Activity::Workloads),
+            _ => None,
+        }
+    }
+
+    /// Returns whether it starts or stops workloads, or submits a job that they may use.
+    fn is_for_workloads(&self) -> bool {
+        matches!(
+            self.step,
+            Step::Submit(_) | Step::Start(_) | Step::Load(_) | Step::StopAll(_)
+        )
+    }
+
+    fn defines_job(&self) -> bool {
+        matches!(self.step, Step::SampleJob(_))
+    }
+
+    fn settles(&self) -> bool {
+        matches!(&self.step, Step::Expect(expect) if matches!(expect.that, Condition::Settled(_)))
+    }
 }
 
 impl ShrinkableScript {
-    /// Parses the steps of a script.
-    pub fn of(file: &str, text: &str) -> Result<Self, ScriptError> {
-        // This also checks the syntax.
+    /// Reads a script, whose job files are in `folder`.
+    pub fn of(file: &str, text: &str, folder: Option<&Path>) -> Result<Self, ScriptError> {
+        let mut steps = scenario::read(file, text, folder, &BTreeMap::new())?
+            .steps
+            .into_iter();
         let text = scenario::format(file, text)?;
         let body = text::parse_body(&text).unwrap_or_default();
-        let mut steps = Self {
-            text,
-            all: Vec::new(),
-        };
-        for block in body.get_blocks("scenario") {
-            steps.add_steps(&block.body);
-        }
-        Ok(steps)
-    }
 
-    fn add_steps(&mut self, body: &Body) {
-        let mut before = None;
-        for structure in body {
+        let mut all = Vec::new();
+        let mut previous_end = None;
+        for structure in body.get_blocks("scenario").flat_map(|block| &block.body) {
             let Some(span) = structure.span() else {
                 continue;
             };
-            let (name, label) = match structure {
-                Structure::Block(block) => (
-                    block.ident.as_str(),
-                    block.labels.first().map(|label| label.as_str().to_owned()),
-                ),
-                Structure::Attribute(_) => ("", None),
-            };
-            if FORMS.iter().any(|form| form.name == name) {
-                let settles = name == "expect" && label.as_deref() == Some("settled");
-                let (begins, ends) = match name {
-                    "inject" => (label, None),
-                    "drain" => (Some(name.to_owned()), None),
-                    "heal" => (None, label),
-                    "start" => (Some(WORKLOADS.to_owned()), None),
-                    "stop" => (None, Some(WORKLOADS.to_owned())),
-                    _ => (None, None),
-                };
-                let job = structure
-                    .as_block()
-                    .filter(|_| name != "submit")
-                    .and_then(|block| block.body.get_attribute("job"));
-                self.all.push(ScriptStep {
-                    job: job.and_then(|job| job.value.as_str()).map(str::to_owned),
-                    is_cluster: name == "cluster",
-                    defines_job: name == "sample_job",
-                    settles,
-                    span: (before.unwrap_or(span.start), span.end),
-                    is_fault: disturbs_cluster(name),
-                    is_pause: name == "hold",
-                    is_workload: matches!(name, "submit" | "start" | "stop"),
-                    begins,
-                    ends,
-                });
+            if let Some(block) = structure.as_block()
+                && !OTHER_BLOCKS.contains(&block.ident.as_str())
+                && let Some(step) = steps.next()
+            {
+                all.push(ScriptStep::new(
+                    step,
+                    previous_end.unwrap_or(span.start)..span.end,
+                ));
             }
-            before = Some(span.end);
+            previous_end = Some(span.end);
         }
+        Ok(Self { text, all })
     }
 
     /// Returns the number of steps.
@@ -112,10 +118,10 @@ impl ShrinkableScript {
         let mut text = String::new();
         let mut from = 0;
         for (number, step) in self.all.iter().enumerate() {
-            let (begin, end) = step.span;
-            text.push_str(&self.text[from..begin]);
+            let Range { start, end } = step.span;
+            text.push_str(&self.text[from..start]);
             if kept.contains(&number) {
-                text.push_str(&self.text[begin..end]);
+                text.push_str(&self.text[start..end]);
             }
             from = end;
         }
@@ -127,7 +133,8 @@ impl ShrinkableScript {
     /// wrong.
     pub fn without_faults(&self, kept: &[usize]) -> Vec<usize> {
         let kept = kept.iter().copied();
-        kept.filter(|number| !self.all[*number].is_fault).collect()
+        kept.filter(|number| !self.all[*number].step.disturbs())
+            .collect()
     }
 
     /// Returns small selections of steps that often fail like the complete script: the step that fails with all
@@ -135,9 +142,10 @@ impl ShrinkableScript {
     pub fn first_guesses(&self, failing: usize) -> [Vec<usize>; 2] {
         [false, true].map(|with_workloads| {
             let mut chosen = Vec::new();
-            for (number, step) in self.all[..self.count()].iter().enumerate() {
-                let is_before = number < failing && (step.is_fault || step.is_pause);
-                if number == failing || is_before || (with_workloads && step.is_workload) {
+            for (number, step) in self.all.iter().enumerate() {
+                let is_before = number < failing
+                    && (step.step.disturbs() || matches!(step.step, Step::Hold(_)));
+                if number == failing || is_before || (with_workloads && step.is_for_workloads()) {
                     chosen.push(number);
                 }
             }
@@ -162,7 +170,7 @@ impl ShrinkableScript {
         // The jobs that were submitted along with those take resources, even if no later step names them.
         let before = self.all[..contemporaries.min().unwrap_or(0)]
             .iter()
-            .rposition(|step| !step.defines_job);
+            .rposition(|step| !step.defines_job());
         let life = &whole[before.map_or(0, |last| last + 1)..];
         let round = self.last_round(life);
         let mut guesses = Vec::new();
@@ -186,11 +194,11 @@ impl ShrinkableScript {
         let start = kept[..kept.len().saturating_sub(1)]
             .iter()
             .rposition(|number| {
-                self.all[*number].settles && self.active_faults(kept, *number).is_empty()
+                self.all[*number].settles() && self.active_faults(kept, *number).is_empty()
             });
         let (before, round) = kept.split_at(start.unwrap_or(0));
         let mut definitions = before.to_vec();
-        definitions.retain(|number| self.all[*number].defines_job);
+        definitions.retain(|number| self.all[*number].defines_job());
         [&self.last_of_each_job(&definitions), round].concat()
     }
 
@@ -199,7 +207,7 @@ impl ShrinkableScript {
         let named = kept
             .iter()
             .filter_map(|number| Some((self.all[*number].job.as_ref()?, *number)));
-        let mut last = Vec::from_iter(std::collections::BTreeMap::from_iter(named).into_values());
+        let mut last = Vec::from_iter(BTreeMap::from_iter(named).into_values());
         last.sort_unstable();
         last
     }
@@ -219,7 +227,10 @@ impl ShrinkableScript {
     /// it can fail on a correct cluster.
     pub fn valid_steps(&self, kept: &[usize]) -> Option<Vec<usize>> {
         let whole: Vec<usize> = (0..self.count()).collect();
-        let has_cluster = self.all.first().is_some_and(|step| step.is_cluster);
+        let has_cluster = self
+            .all
+            .first()
+            .is_some_and(|first| matches!(first.step, Step::Cluster(_)));
         let mut fair = if has_cluster && !kept.contains(&0) {
             vec![0]
         } else {
@@ -228,15 +239,15 @@ impl ShrinkableScript {
         for &number in kept {
             let step = &self.all[number];
             let active = self.active_faults(&fair, number);
-            let ends_nothing = step.ends.is_some()
+            let ends_nothing = step.ends().is_some()
                 && !active
                     .iter()
-                    .any(|fault| self.all[*fault].begins == step.ends);
+                    .any(|fault| self.all[*fault].begins() == step.ends());
             if ends_nothing {
                 continue;
             }
             let before = self.active_faults(&whole, number);
-            if !step.is_fault && !active.iter().all(|fault| before.contains(fault)) {
+            if !step.step.disturbs() && !active.iter().all(|fault| before.contains(fault)) {
                 return None;
             }
             fair.push(number);
@@ -249,11 +260,11 @@ impl ShrinkableScript {
         let mut active_faults: Vec<usize> = Vec::new();
         for &number in steps.iter().take_while(|number| **number < until) {
             let step = &self.all[number];
-            if step.begins.is_some() {
+            if step.begins().is_some() {
                 active_faults.push(number);
             }
             active_faults
-                .retain(|fault| step.ends.is_none() || self.all[*fault].begins != step.ends);
+                .retain(|fault| step.ends().is_none() || self.all[*fault].begins() != step.ends());
         }
         active_faults
     }
@@ -342,10 +353,8 @@ mod tests {
     use rehearse_nomad::spec::Role;
 
     use super::*;
-    use crate::fault::Fault;
     use crate::pick::AgentSelector;
-    use crate::probe::Condition;
-    use crate::step::{Heal, Inject, Step};
+    use crate::step::{Heal, Inject};
 
     const SCRIPT: &str = r#"scenario "a" {
   description = "a"
@@ -369,9 +378,13 @@ mod tests {
 }
 "#;
 
+    fn script_of(steps: &str) -> String {
+        format!("scenario \"a\" {{\ndescription = \"a\"\nneeds {{ clients = 1 }}\n{steps}\n}}\n")
+    }
+
     #[test]
     fn removing_a_step_also_removes_its_comment() {
-        let steps = ShrinkableScript::of("a", SCRIPT).unwrap();
+        let steps = ShrinkableScript::of("a", SCRIPT, None).unwrap();
         assert_eq!(steps.count(), 4);
         assert_eq!(steps.script_with(&[0, 1, 2, 3]), SCRIPT);
         let small = steps.script_with(&[0, 3]);
@@ -380,14 +393,14 @@ mod tests {
             "{small}"
         );
         assert!(small.contains("servers = 3"), "{small}");
-        let read = scenario::read("a", &small, None, &std::collections::BTreeMap::new());
+        let read = scenario::read("a", &small, None, &BTreeMap::new());
         assert_eq!(read.unwrap().steps.len(), 2);
         assert_eq!(steps.without_faults(&[0, 1, 2]), [0]);
     }
 
     #[test]
     fn the_first_guess_is_the_failing_step_with_the_faults_before_it() {
-        let steps = ShrinkableScript::of("a", SCRIPT).unwrap();
+        let steps = ShrinkableScript::of("a", SCRIPT, None).unwrap();
         assert_eq!(steps.first_guesses(3), [vec![1, 2, 3], vec![0, 1, 2, 3]]);
         assert_eq!(steps.first_guesses(0), [[0], [0]]);
     }
@@ -399,11 +412,12 @@ mod tests {
             lasting: std::time::Duration::from_secs(9),
             without: std::collections::BTreeSet::new(),
         };
-        let steps = ShrinkableScript::of("soak", &crate::soak::script(&plan).unwrap()).unwrap();
+        let steps =
+            ShrinkableScript::of("soak", &crate::soak::script(&plan).unwrap(), None).unwrap();
         let [few, more] = steps.first_guesses(20);
         assert!(!steps.script_with(&few).contains("start"));
         let more = steps.script_with(&more);
-        let read = scenario::read("more", &more, None, &std::collections::BTreeMap::new());
+        let read = scenario::read("more", &more, None, &BTreeMap::new());
         read.unwrap_or_else(|error| panic!("{error}\n{more}"));
         assert!(more.contains("start \"writer\""), "{more}");
     }
@@ -421,7 +435,7 @@ mod tests {
             &idle, &db, &web, settle, &web, settle, drain, settle, heal, &db, settle, &web,
         ]
         .join("\n");
-        let steps = ShrinkableScript::of("a", &format!("scenario \"a\" {{\n{body}\n}}\n")).unwrap();
+        let steps = ShrinkableScript::of("a", &script_of(&body), None).unwrap();
         let broken = SettledFailure {
             job: "web".into(),
             step: 10,
@@ -440,35 +454,23 @@ mod tests {
 
     #[test]
     fn the_last_guess_for_a_broken_rule_keeps_the_submission_of_its_job() {
-        let text = r#"scenario "a" {
-          submit { job = file("web.nomad.hcl") }
-          stop_job { job = "web" }
-          expect "settled" {}
-        }"#;
+        let text = script_of(
+            "submit { job = builtin.whoami }\nstop_job { job = \"whoami\" }\nexpect \"settled\" {}",
+        );
         let broken = SettledFailure {
-            job: "web".into(),
+            job: "whoami".into(),
             step: 2,
             signature: String::new(),
         };
-        let guesses = ShrinkableScript::of("a", text)
+        let guesses = ShrinkableScript::of("a", &text, None)
             .unwrap()
             .guesses_for(&broken);
         assert_eq!(guesses, [vec![1, 2], vec![0, 1, 2]]);
     }
 
     #[test]
-    fn only_steps_that_disturb_the_cluster_count_as_faults() {
-        for name in ["inject", "heal", "rotate_root_key", "recover_peers"] {
-            assert!(disturbs_cluster(name), "{name}");
-        }
-        for name in ["submit", "hold", "parallel", "unknown"] {
-            assert!(!disturbs_cluster(name), "{name}");
-        }
-    }
-
-    #[test]
     fn no_step_is_checked_during_a_fault_that_was_healed_before_it() {
-        let steps = ShrinkableScript::of("a", SCRIPT).unwrap();
+        let steps = ShrinkableScript::of("a", SCRIPT, None).unwrap();
         assert_eq!(steps.valid_steps(&[0, 1, 2, 3]).unwrap(), [0, 1, 2, 3]);
         assert_eq!(steps.valid_steps(&[0, 1, 3]), None, "nothing heals it");
         assert_eq!(
@@ -486,7 +488,7 @@ mod tests {
     /// Returns whether a soak test would fail on a cluster that refuses returning clients after another
     /// server has become the leader (`return-refused`).
     fn refuses_clients_after_a_failover(script: &str) -> bool {
-        let read = scenario::read("part", script, None, &std::collections::BTreeMap::new());
+        let read = scenario::read("part", script, None, &BTreeMap::new());
         let (mut took_over, mut away, mut refused) = (false, false, false);
         for step in read.map(|read| read.steps).unwrap_or_default() {
             match step {
@@ -524,7 +526,8 @@ mod tests {
                 lasting: std::time::Duration::from_secs(45),
                 without: std::collections::BTreeSet::new(),
             };
-            let steps = ShrinkableScript::of("soak", &crate::soak::script(&plan).unwrap()).unwrap();
+            let steps =
+                ShrinkableScript::of("soak", &crate::soak::script(&plan).unwrap(), None).unwrap();
             let fails = |kept: &[usize]| {
                 let fair = steps.valid_steps(kept);
                 fair.is_some_and(|fair| refuses_clients_after_a_failover(&steps.script_with(&fair)))

@@ -1,34 +1,35 @@
 //! Tries a scenario's jobs against a live cluster, without registering them, and protects the jobs that are there.
 
 use std::collections::BTreeSet;
-use std::time::Duration;
 
 use rehearse_job::JobName;
 use rehearse_job::json::list;
 use rehearse_live::attach::{AttachError, TaskPorts};
-use rehearse_nomad::client::types::DeploymentStatus;
-use rehearse_nomad::client::{ApiError, Query, cause, segment};
+use rehearse_nomad::client::types::JobPlan;
+use rehearse_nomad::client::{ApiError, cause};
 use rehearse_nomad::escape;
 use rehearse_scenario::guard::listed;
-use rehearse_scenario::probe::{Condition, DeploymentProbe};
-use rehearse_scenario::scenario::is_built_in_job;
-use rehearse_scenario::step::{PromoteWhenHealthy, Register, Step, Submit};
+use rehearse_scenario::scenario::{Scenario, is_built_in_job};
+use rehearse_scenario::step::{Register, Step, Submit};
 use serde::Deserialize as _;
-use serde_json::{Value, json};
+use serde_json::Value;
 
-use super::{LiveSession, PlannedRun, needs};
+use super::{LiveSession, needs};
 use crate::failure::Failure;
 use crate::job_test::{check_region, named_namespace, refused};
 
-/// Nomad's default for `progress_deadline`, after which it fails the deployment itself.
-const CANARIES_WITHIN: Duration = Duration::from_mins(10);
-
 /// A job as a step would register it.
-struct Submitted {
-    id: String,
-    job: Value,
+pub(super) struct Submitted {
+    pub(super) id: String,
+    pub(super) job: Value,
     is_sample: bool,
-    step: Step,
+    pub(super) step: Step,
+}
+
+/// A job that takes the place of one of the user.
+pub(super) struct Replacement {
+    pub(super) submitted: Submitted,
+    pub(super) is_unchanged: bool,
 }
 
 /// Why a scenario does not run.
@@ -44,32 +45,13 @@ impl From<ApiError> for Stop {
 }
 
 impl LiveSession<'_> {
-    /// Fails if the scenario's jobs cannot run here, and adds notes. The jobs that it replaces leave `others`.
-    pub(super) async fn check_jobs(&mut self, plan: &mut PlannedRun) -> Result<(), Stop> {
-        let (scenario, notes) = (&mut plan.run.scenario, &mut plan.notes);
-        for submitted in self.try_jobs(&scenario.all_steps(), notes).await? {
-            let (id, namespace) = (&submitted.id, self.cluster.nomad().namespace());
-            plan.others
-                .jobs
-                .retain(|job, _| job.id != *id || job.namespace != namespace);
-            if !scenario.steps.contains(&submitted.step) {
-                return Err(Stop::Skip(format!(
-                    "the job `{id}` exists, and only a `submit` outside of other steps can replace it"
-                )));
-            }
-            let planned = self.ask(async |api| api.plan(&submitted.job).await).await?;
-            let is_same = planned.diff["Type"] == "None";
-            notes.extend(begin_with_update(&mut scenario.steps, &submitted, is_same));
-        }
-        Ok(())
-    }
-
-    /// Returns the jobs that replace one of the user.
-    async fn try_jobs(
+    /// Fails if the scenario's jobs cannot run here, and adds notes. Returns those that replace one of the user.
+    pub(super) async fn check_jobs(
         &mut self,
-        steps: &[&Step],
+        scenario: &Scenario,
         notes: &mut Vec<String>,
-    ) -> Result<Vec<Submitted>, Stop> {
+    ) -> Result<Vec<Replacement>, Stop> {
+        let steps = &scenario.all_steps();
         let mut replacing = Vec::new();
         let mut ids = BTreeSet::new();
         let mut ports = TaskPorts::default();
@@ -86,16 +68,38 @@ impl LiveSession<'_> {
                 );
             }
             add_ports(&submitted, &mut ports);
-            self.refuse_evictions(&submitted).await?;
-            // A later version may be meant to find no place.
-            if ids.insert(submitted.id.clone()) {
-                let replacement = self.check_existing(&submitted.id, steps).await?;
-                notes.extend(self.check_placement(&submitted).await?);
-                if let Some(note) = replacement {
-                    notes.push(note);
-                    replacing.push(submitted);
+            let plan = match self.ask(async |api| api.plan(&submitted.job).await).await {
+                // It is not the job that is refused, so nobody knows whom it would evict.
+                Err(error) if error.status().is_none() || error.is_of_this_server() => {
+                    return Err(Stop::Error(refused(&submitted.id, error)));
                 }
+                plan => plan,
+            };
+            if let Ok(plan) = &plan {
+                refuse_evictions(&submitted.id, plan)?;
             }
+            // A later version may be meant to be refused, or to find no place.
+            if !ids.insert(submitted.id.clone()) {
+                continue;
+            }
+
+            let id = &submitted.id;
+            let replacement = self.check_existing(id, steps).await?;
+            let plan = plan.map_err(|error| Stop::Error(refused(id, error)))?;
+            notes.extend(check_placement(&submitted, &plan)?);
+            let Some(note) = replacement else {
+                continue;
+            };
+            if !scenario.steps.contains(&submitted.step) {
+                return Err(Stop::Skip(format!(
+                    "the job `{id}` exists, and only a `submit` outside of other steps can replace it"
+                )));
+            }
+            notes.push(note);
+            replacing.push(Replacement {
+                submitted,
+                is_unchanged: plan.diff["Type"] == "None",
+            });
         }
         if steps.iter().any(|step| needs::sends_requests(step)) {
             self.cluster
@@ -183,100 +187,41 @@ impl LiveSession<'_> {
         };
         Err(Stop::Skip(why))
     }
-
-    /// Skips the scenario if Nomad would push other allocations out to make room for a job.
-    async fn refuse_evictions(&self, submitted: &Submitted) -> Result<(), Stop> {
-        let id = &submitted.id;
-        let (path, body) = (
-            format!("job/{}/plan", segment(id)),
-            json!({ "Job": submitted.job }),
-        );
-        let plan = self.ask(async |api| api.put::<Value>(&path, &Query::default(), &body).await);
-        let plan = match plan.await {
-            Ok(plan) => plan.value,
-            // A job that Nomad refuses evicts nobody, and a later version may be meant to be refused.
-            Err(error) if error.status().is_some() && !error.is_of_this_server() => return Ok(()),
-            Err(error) => return Err(Stop::Error(refused(id, error))),
-        };
-        let mut evicted = BTreeSet::new();
-        for alloc in list(&plan["Annotations"], "PreemptedAllocs") {
-            let text = |key: &str| alloc[key].as_str().unwrap_or_default().to_owned();
-            evicted.insert(JobName {
-                namespace: text("Namespace"),
-                id: text("JobID"),
-            });
-        }
-        if evicted.is_empty() {
-            return Ok(());
-        }
-        Err(Stop::Skip(format!(
-            "to place the job `{id}`, Nomad would evict allocations of {}. Give it a lower `priority`, or make room",
-            listed(evicted)
-        )))
-    }
-
-    /// Asks Nomad for a plan. A job of the user that finds no place still runs, because that is a result.
-    async fn check_placement(&self, submitted: &Submitted) -> Result<Option<String>, Stop> {
-        let id = &submitted.id;
-        let plan = self
-            .ask(async |api| api.plan(&submitted.job).await)
-            .await
-            .map_err(|error| Stop::Error(refused(id, error)))?;
-        let Some(metrics) = plan.failed_tg_allocs.values().next() else {
-            return Ok(None);
-        };
-        // For a system job, older versions report each node that a constraint leaves out.
-        if submitted.job["Type"] == "system" && metrics["NodesExhausted"] == 0 {
-            return Ok(None);
-        }
-        let why = format!(
-            "Nomad finds no place for the job `{id}`: {}",
-            cause::of_placement(metrics)
-        );
-        if submitted.is_sample {
-            Err(Stop::Skip(why))
-        } else {
-            Ok(Some(why))
-        }
-    }
 }
 
-/// A scenario takes its job for a new one. For Nomad it is an update, whose canaries wait for their promotion, or no
-/// change at all, whose deployment may have been collected long ago. Returns a note if a step is left out.
-fn begin_with_update(
-    steps: &mut Vec<Step>,
-    submitted: &Submitted,
-    is_unchanged: bool,
-) -> Option<String> {
-    let id = &submitted.id;
-    let next = steps.iter().position(|step| *step == submitted.step)? + 1;
-    if is_unchanged {
-        let mut start = steps[next..].iter().take_while(|step| match step {
-            Step::Register(Register { id: other, .. }) => other != id,
-            Step::PromoteWhenHealthy(_) => true,
-            step => step.awaited().is_some(),
-        });
-        let wait = start.position(|step| {
-            matches!(step.awaited(), Some(Condition::Deployment(DeploymentProbe { job, status: DeploymentStatus::Successful })) if job == id)
-        })?;
-        steps.remove(next + wait);
-        return Some(format!(
-            "the job `{id}` is registered like this already, so its first deployment is not tested"
-        ));
+/// Skips the scenario if Nomad would push other allocations out to make room for a job.
+fn refuse_evictions(id: &str, plan: &JobPlan) -> Result<(), Stop> {
+    let evicted = plan.annotations.preempted_allocs.iter();
+    let evicted =
+        BTreeSet::from_iter(evicted.map(|alloc| JobName::new(&alloc.namespace, &alloc.job_id)));
+    if evicted.is_empty() {
+        return Ok(());
     }
-    let mut updates = list(&submitted.job, "TaskGroups")
-        .iter()
-        .map(|group| &group["Update"]);
-    if updates.any(|update| update["Canary"].as_u64() > Some(0) && update["AutoPromote"] != true) {
-        steps.insert(
-            next,
-            Step::PromoteWhenHealthy(PromoteWhenHealthy {
-                job: id.clone(),
-                within: CANARIES_WITHIN,
-            }),
-        );
+    Err(Stop::Skip(format!(
+        "to place the job `{id}`, Nomad would evict allocations of {}. Give it a lower `priority`, or make room",
+        listed(evicted)
+    )))
+}
+
+/// Returns a note if a job of the user finds no place. It still runs, because that is a result.
+fn check_placement(submitted: &Submitted, plan: &JobPlan) -> Result<Option<String>, Stop> {
+    let Some(metrics) = plan.failed_tg_allocs.values().next() else {
+        return Ok(None);
+    };
+    // For a system job, older versions report each node that a constraint leaves out.
+    if submitted.job["Type"] == "system" && metrics["NodesExhausted"] == 0 {
+        return Ok(None);
     }
-    None
+    let why = format!(
+        "Nomad finds no place for the job `{}`: {}",
+        submitted.id,
+        cause::of_placement(metrics)
+    );
+    if submitted.is_sample {
+        Err(Stop::Skip(why))
+    } else {
+        Ok(Some(why))
+    }
 }
 
 fn add_ports(submitted: &Submitted, ports: &mut TaskPorts) {

@@ -13,6 +13,7 @@ mod own_names;
 mod plan;
 mod protected;
 mod reach;
+mod replacing;
 mod risk;
 mod skip;
 

@@ -141,11 +141,16 @@ impl LiveSession<'_> {
                 .map(SkipReason::Obstacle)
         });
         if plan.skipped.is_none() {
-            plan.skipped = match self.check_jobs(&mut plan).await {
-                Ok(()) => match self.locations_for(&plan.run.scenario).await {
-                    Ok(locations) => self.assess_risk(&mut plan, run, locations).err(),
-                    Err(why) => Some(why),
-                },
+            plan.skipped = match self.check_jobs(&plan.run.scenario, &mut plan.notes).await {
+                Ok(replacements) => {
+                    for replacement in &replacements {
+                        plan.replace(replacement, self.cluster.nomad().namespace());
+                    }
+                    match self.locations_for(&plan.run.scenario).await {
+                        Ok(locations) => self.assess_risk(&mut plan, run, locations).err(),
+                        Err(why) => Some(why),
+                    }
+                }
                 Err(Stop::Skip(why)) => Some(SkipReason::Obstacle(why)),
                 Err(Stop::Error(failure)) => return Err(failure),
             };

@@ -411,7 +411,10 @@ fn the_option_job_adds_files_and_folders() {
     let output = lint(&[&scratch.path().join("nope.nomad.hcl")]);
     assert_eq!(output.status.code(), Some(2), "{output:?}");
     let message = String::from_utf8_lossy(&output.stderr).into_owned();
-    assert!(message.contains("nope.nomad.hcl`: no such file"), "{message}");
+    assert!(
+        message.contains("nope.nomad.hcl`: no such file"),
+        "{message}"
+    );
 }
 
 /// All other variables of the project refuse null, or give it a meaning.

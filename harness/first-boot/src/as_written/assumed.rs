@@ -7,7 +7,7 @@ use rehearse_nomad::remedy::UserOption;
 
 use super::FinishedBoot;
 use super::agent::BootedAgent;
-use crate::scripts::without_our_paths;
+use crate::paths::without_our_paths;
 use crate::verdict::BootFinding as _;
 
 /// How many names of a kind are listed.

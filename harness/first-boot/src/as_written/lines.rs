@@ -13,7 +13,7 @@ use rehearse_shell::ScriptWords;
 use crate::ShimCall;
 use crate::agent::is_of_package;
 use crate::disk::MachineDisk;
-use crate::scripts::written_scripts;
+use crate::user_data::written_scripts;
 
 /// The text of a line of user data, and its place in the user's files if that is known.
 type UserDataLine = (String, Option<Site>);

@@ -6,7 +6,7 @@ use rehearse_terraform::TerraformConfiguration;
 use super::distro::{Distro, Family, NOBLE};
 use super::doubts::OF_ACCOUNTS;
 use crate::BootableMachine;
-use crate::scripts::unread_keys;
+use crate::user_data::unread_keys;
 
 /// Returns the name, release and version that cloud-init reports. The shims imitate Ubuntu if the image is unknown.
 pub(crate) fn distro_of(machine: &PlannedMachine) -> [&'static str; 3] {

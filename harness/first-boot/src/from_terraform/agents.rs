@@ -172,9 +172,11 @@ fn first_boot(
         image,
         region: subject.region.clone(),
         steps: rehearse_plan::aws::steps(&subject.user_data),
-        unread_keys: crate::scripts::unread_keys(&subject.user_data),
-        early_owner: crate::scripts::notes(&subject.user_data).into_iter().next(),
-        unread_part: crate::scripts::unread_part(&subject.user_data),
+        unread_keys: crate::user_data::unread_keys(&subject.user_data),
+        early_owner: crate::user_data::notes(&subject.user_data)
+            .into_iter()
+            .next(),
+        unread_part: crate::user_data::unread_part(&subject.user_data),
     })
 }
 

@@ -6,7 +6,7 @@ use rehearse_plan::aws::{AwsCluster, words_of};
 
 use crate::as_written::MachineSystem;
 use crate::recording::BootRecording;
-use crate::scripts::asks_nomad;
+use crate::user_data::asks_nomad;
 
 /// The images for the boots of all machines, and what these have shown.
 #[derive(Default)]

@@ -11,7 +11,7 @@ use super::agents::AgentSetup;
 use crate::BootableMachine;
 use crate::as_written::FinishedBoot;
 use crate::machines::made_up_note;
-use crate::scripts::without_our_paths;
+use crate::paths::without_our_paths;
 
 /// What one command concludes from the boots of all machines: how the configuration of each agent was found.
 #[derive(Default)]

@@ -13,7 +13,8 @@ use rehearse_plan::aws::AwsCluster;
 
 use crate::as_written::MachineSystem;
 use crate::from_terraform::BootResults;
-use crate::scripts::{BootScripts, for_container};
+use crate::paths::for_container;
+use crate::scripts::BootScripts;
 use crate::{BootOptions, BootableMachine};
 
 /// Long enough for an upgrade of all packages on a slow line.

@@ -40,6 +40,7 @@ pub use library::{
     is_built_in_job, left_out, script_names, scripts, valid,
 };
 pub use problem::{ScenarioProblem, ScriptError};
+pub(crate) use script::OTHER_BLOCKS;
 pub use script::{ParsedScript, read};
 pub use tolerance::ToleratedLoss;
 pub(crate) use tolerance::keeps_majority;

@@ -14,11 +14,6 @@ macro_rules! steps {
         /// The syntax of all steps that scripts can write.
         pub const FORMS: &[StepSyntax] = &[$($($form,)?)+];
 
-        /// Returns whether the step with this name in scripts disturbs the cluster.
-        pub(crate) fn disturbs_cluster(name: &str) -> bool {
-            [$($(($form.name, <$action>::DISTURBS),)?)+].contains(&(name, true))
-        }
-
         /// Evaluates an expression with the struct of a step, whichever it is.
         macro_rules! with_action {
             ($step:expr, $bound:ident => $result:expr) => {

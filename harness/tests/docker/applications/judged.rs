@@ -223,6 +223,15 @@ fn assert_found(case: &Case, reason: Option<&str>, findings: &[RunFinding]) {
     let mut places = findings.iter().flat_map(|finding| &finding.places);
     let blames_good_job = places.any(|place| place.file == "good.nomad.hcl");
     assert!(!blames_good_job, "{findings:#?}");
+    // That is an argument of scripts, which the user of `job test` has not written.
+    let mut texts = findings
+        .iter()
+        .map(|finding| finding.text.as_str())
+        .chain(reason);
+    assert!(
+        !texts.any(|text| text.contains("tolerant")),
+        "{findings:#?}"
+    );
 }
 
 fn names(finding: &RunFinding, places: &[&str], quotes: &[&str]) -> bool {
@@ -298,7 +307,7 @@ fn a_substitute_excuses_only_a_job_that_has_never_worked() {
         assert_printed(case, &text);
         if verdict != before {
             assert_eq!(verdict, Verdict::Inconclusive, "{text}");
-            assert_line(&text, &[finding.kind.prefix(), &finding.text]);
+            assert_line(&text, &["possible cause: ", &finding.text]);
             excused.push(case.name);
         }
     }

@@ -8,7 +8,7 @@ use crate::as_written::doubts::Stop;
 use crate::as_written::late::COPIES;
 use crate::disk::{is_in, parent};
 use crate::missing::{self, FileCommandError};
-use crate::scripts::asks_nomad;
+use crate::user_data::asks_nomad;
 use crate::{ScriptEnd, ShimCallKind, trace};
 
 /// The exit code of a shell that does not find a program.

@@ -12,7 +12,7 @@ use rehearse_shell::ScriptWords;
 use super::agent::{BootedAgent, failure_of_image, last_words, with_inner_line};
 use super::doubts::Stop;
 use crate::ScriptEnd;
-use crate::scripts::asks_nomad;
+use crate::user_data::asks_nomad;
 use crate::verdict::{BootFinding as _, doubt, problem};
 
 impl BootedAgent {

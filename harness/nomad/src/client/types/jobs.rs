@@ -92,6 +92,17 @@ pub struct JobPlan {
 pub struct PlanAnnotations {
     #[serde(rename = "DesiredTGUpdates")]
     pub desired_tg_updates: BTreeMap<String, DesiredUpdates>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub preempted_allocs: Vec<PreemptedAlloc>,
+}
+
+/// An allocation that would make room for a job.
+#[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub struct PreemptedAlloc {
+    pub namespace: String,
+    #[serde(rename = "JobID")]
+    pub job_id: String,
 }
 
 /// What registering a job would change in one group.

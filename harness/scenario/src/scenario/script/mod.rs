@@ -22,7 +22,7 @@ use super::reader::Reader;
 /// The arguments of a scenario.
 const SCENARIO_KEYS: [&str; 2] = ["description", "tolerates"];
 /// The blocks of a scenario that are not steps.
-const OTHER_BLOCKS: [&str; 2] = ["needs", "incident"];
+pub(crate) const OTHER_BLOCKS: [&str; 2] = ["needs", "incident"];
 /// The arguments of `needs`.
 const NEEDS_KEYS: [&str; 6] = [
     "servers",

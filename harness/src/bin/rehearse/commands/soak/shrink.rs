@@ -112,8 +112,7 @@ async fn shorten(
 ) -> Result<ExitCode, Failure> {
     let file = failing.file.display().to_string();
     let folder = failing.file.parent();
-    scenario::read(&file, &failing.text, folder, &BTreeMap::new()).map_err(Failure::input)?;
-    let steps = ShrinkableScript::of(&file, &failing.text).map_err(Failure::input)?;
+    let steps = ShrinkableScript::of(&file, &failing.text, folder).map_err(Failure::input)?;
     let mut trials = Trials {
         steps: &steps,
         source: failing,
