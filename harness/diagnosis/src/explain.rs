@@ -3,7 +3,8 @@
 use std::pin::pin;
 use std::time::Duration;
 
-use rehearse_nomad::client::Api;
+use rehearse_nomad::client::types::{AllocStub, ClientStatus};
+use rehearse_nomad::client::{Api, ApiError, Query};
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::target::Target;
@@ -39,31 +40,35 @@ impl<'a> JobsOutsideRun<'a> {
         watcher.start(&context).await;
 
         let mut waiting = pin!(waiting);
-        loop {
-            if let Ok(outcome) = watcher.wait(&context, waiting.as_mut()).await {
-                return Some(outcome);
-            }
-            if !self.may_wait_for_others(&context).await {
-                return None;
-            }
+        if let Ok(outcome) = watcher.wait(&context, waiting.as_mut()).await {
+            return Some(outcome);
         }
+        drop(watcher);
+        if self.watched.ends_at_panic || self.have_started_alone(&context).await.unwrap_or(false) {
+            return None;
+        }
+        Some(waiting.await)
     }
 
-    /// A task may crash until a job that it needs is up. So nothing is certain while Nomad deploys another one.
-    async fn may_wait_for_others(&self, context: &StepContext<'_>) -> bool {
-        let read = |api: Api| async move { api.in_namespace("*").deployments().await };
-        let Ok(deployments) = context.agents.ask(read).await else {
-            return true;
+    /// A task may crash until a job that it needs is up. So nothing is certain if another one has started beside it.
+    async fn have_started_alone(&self, context: &StepContext<'_>) -> Result<bool, ApiError> {
+        let read = |api: Api| async move {
+            api.in_namespace("*")
+                .get_list("allocations", &Query::default())
+                .await
         };
-        deployments.iter().any(|deployment| {
-            let is_starting = deployment
-                .task_groups
-                .values()
-                .any(|group| group.placed_allocs > group.healthy_allocs + group.unhealthy_allocs);
-            is_starting
-                && !deployment.status.is_terminal()
-                && !self.watched.aims.contains(&deployment.job_id)
-        })
+        let all: Vec<AllocStub> = context.agents.ask(read).await?;
+        let (own, others): (Vec<_>, Vec<_>) = all
+            .iter()
+            .partition(|alloc| self.watched.aims.contains(&alloc.job_id));
+
+        let new = own
+            .iter()
+            .filter(|alloc| alloc.job_version >= self.watched.first_version);
+        let start = new.map(|alloc| alloc.create_index).min().unwrap_or(0);
+        Ok(others.iter().all(|alloc| {
+            alloc.modify_index < start && alloc.client_status != ClientStatus::Pending
+        }))
     }
 
     /// Explains why the jobs are not up. They were registered `since` ago, unless they have a mistake.

@@ -132,8 +132,7 @@ async fn allocations_of(servers: &AgentDirectory, job: &str) -> Result<Vec<Alloc
     servers.ask_leader(read).await
 }
 
-/// Returns why a test need not wait for Nomad's next attempt. With other exit codes than those of a panic, a task may
-/// only be waiting for another one.
+/// Returns why a test need not wait for Nomad's next attempt at a dispatched job.
 fn failure_of(alloc: &AllocStub) -> Option<String> {
     let mut events = alloc.task_states.values().flat_map(|task| &task.events);
     let has_panicked = events.any(|event| event.is_panic());

@@ -71,8 +71,9 @@ impl SubmittedFiles {
             return;
         }
 
+        let (first, _) = self.first_and_next_versions();
         let files = UserJobFiles {
-            jobs: self.0.iter().map(read).collect(),
+            jobs: first.into_iter().map(read).collect(),
             ..UserJobFiles::default()
         };
         request.fix_count(Role::Client, request.spec.clients);
@@ -108,6 +109,10 @@ impl SubmittedFiles {
         }
 
         for (file, job) in first.iter().chain(&next).zip(&jobs) {
+            if asks_for_more(job, &jobs) {
+                remove_placeholders(&site, std::slice::from_ref(job)).await?;
+                continue;
+            }
             put_into(&mut run.scenario.steps, file, &job.fitted.job);
             run.request.findings.extend(job.findings(given));
         }
@@ -179,6 +184,14 @@ fn provides_for_jobs(step: &Step) -> bool {
 
 fn runs_as_itself(job: &FittedUserJob, given: &JobInputs) -> bool {
     job.mistakes().is_empty() && !job.findings(given).any(|finding| withholds_pass(&finding))
+}
+
+/// Returns whether a version of a job needs what its first one did not, such as more memory than any client has. The
+/// scenario is there to find that.
+fn asks_for_more(job: &FittedUserJob, all: &[FittedUserJob]) -> bool {
+    let mut versions = all.iter().map(|other| &other.fitted);
+    let first = versions.find(|other| other.id() == job.fitted.id());
+    !job.fitted.new_assumptions(first).is_empty()
 }
 
 async fn remove_placeholders(site: &JobCluster<'_>, jobs: &[FittedUserJob]) -> Result<(), Failure> {

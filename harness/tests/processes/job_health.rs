@@ -14,6 +14,7 @@ crate::tests! {
     a_job_without_a_deployment_must_pass_its_checks: [Agents],
     a_job_without_a_deployment_must_pass_its_checks_on_nomad_itself: [Agents, Namespaces, Nomad, Nightly],
     job_run_prints_no_value_of_a_variable: [Agents],
+    a_task_may_crash_until_a_job_beside_it_has_done_its_work: [Agents, Variant],
     deploy_reports_a_crashing_task_in_its_own_words_before_nomad_gives_up: [Agents, Long],
     a_task_that_nomad_has_killed_is_no_success: [Agents],
     a_task_that_nomad_has_killed_is_no_success_on_nomad_itself: [Agents, Namespaces, Nomad, Nightly],
@@ -123,6 +124,42 @@ async fn deploy_reports_a_crashing_task_in_its_own_words_before_nomad_gives_up()
     let text = failure.to_string();
     assert!(text.contains("`--timeout` must be positive"), "{text}");
     cluster.tear_down().await.unwrap();
+}
+
+/// It takes longer than a task may keep crashing if it is alone.
+const MIGRATION: &str = r#"
+job "migrate" {
+  type = "batch"
+  group "g" {
+    task "t" {
+      driver = "raw_exec"
+      config {
+        command = "/bin/sh"
+        args    = ["-c", "sleep 20; touch DONE"]
+      }
+    }
+  }
+}"#;
+
+async fn a_task_may_crash_until_a_job_beside_it_has_done_its_work() {
+    let sandbox = Sandbox::new();
+    let done = sandbox.folder.path().join("done").display().to_string();
+    let api = CRASHING
+        .replace("exit 2", &format!("test -e {done} && exec sleep 600"))
+        .replace(
+            "restart {",
+            "update { min_healthy_time = \"3s\" }\nrestart {",
+        );
+    write(&sandbox, "api.nomad.hcl", &api);
+    write(
+        &sandbox,
+        "migrate.nomad.hcl",
+        &MIGRATION.replace("DONE", &done),
+    );
+
+    let up = ["up", "--servers=1", "--clients=1", "--job=*.nomad.hcl"];
+    sandbox.run_ok(&up).await;
+    sandbox.run_ok(&["down"]).await;
 }
 
 fn write(sandbox: &Sandbox, name: &str, text: &str) -> PathBuf {

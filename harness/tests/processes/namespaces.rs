@@ -217,7 +217,7 @@ async fn find_consul_services(sandbox: &Sandbox, cluster: &Cluster) -> TestResul
                 "
 "
             )
-            .contains("without `--consul`")
+            .contains("without `ClusterBuilder::consul`")
     );
     Ok(())
 }

@@ -134,7 +134,8 @@ async fn job_test_runs_on_a_cluster_that_exists_and_keeps_one_that_has_failed() 
     let new = ["--keep", "--servers=1", "--clients=1"];
     let (code, out, err) = sandbox.run(&[&test[..], &new].concat()).await;
     assert_eq!(code, 30, "{out}{err}");
-    let kept = Vec::from_iter(sandbox.clusters().map(|entry| entry.file_name()));
+    let mut kept = Vec::from_iter(sandbox.clusters().map(|entry| entry.file_name()));
+    kept.retain(|name| name != ".processes");
     let [name] = &kept[..] else {
         panic!("{kept:?}\n{out}{err}");
     };

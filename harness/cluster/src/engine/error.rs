@@ -138,7 +138,6 @@ pub enum EngineError {
 impl EngineError {
     /// Returns the command that fixes it.
     pub fn hint(&self) -> Option<String> {
-        let binary = |path: &str| UserOption::NomadBinary.with(path);
         let simulator = UserOption::Engine.with("simulator");
         let or_simulator = format!("or {}", simulator.in_hint());
         let hint = match self {
@@ -159,39 +158,6 @@ impl EngineError {
             Self::License(_) => &format!(
                 "{}    # or NOMAD_LICENSE_PATH; a version without +ent needs none",
                 UserOption::License.with("FILE").in_command("up")
-            ),
-            Self::NoBinary { arch } if Arch::host() != Some(*arch) => &format!(
-                "{}, {or_simulator}",
-                binary(&format!("{arch}=PATH")).in_command("up")
-            ),
-            Self::NoBinary { .. } => {
-                &format!("{}, {or_simulator}", binary("PATH").in_command("up"))
-            }
-            Self::DownloadForbidden { .. } => &format!(
-                "{}, or {}, {or_simulator}",
-                UserOption::Pull.with("missing").in_hint(),
-                binary("PATH").in_hint()
-            ),
-            Self::IsFolder { holds, arch, .. } => {
-                let program = match holds {
-                    Some(program) => program.display().to_string(),
-                    None => "PATH".to_owned(),
-                };
-                let arch = if Some(*arch) == Arch::host() {
-                    String::new()
-                } else {
-                    format!("{arch}=")
-                };
-                return Some(binary(&format!("{arch}{program}")).in_command("up"));
-            }
-            Self::NotExecutable { path } => return Some(format!("chmod +x {}", path.display())),
-            Self::OtherArch { expected, .. } => {
-                return Some(binary(&format!("{expected}=PATH")).in_command("up"));
-            }
-            Self::Unlike(_) => &format!(
-                "{}    # or {} for each architecture",
-                simulator.in_command("up"),
-                binary("ARCH=PATH").in_hint()
             ),
             Self::NoWorkbench { .. } => {
                 "rehearse plan DIR --run --boot-image REFERENCE    # e.g. amazonlinux:2023 or ubuntu:22.04"
@@ -217,9 +183,52 @@ impl EngineError {
                 "docker login    # or use a REFERENCE that `docker pull` can get, {or_simulator}"
             ),
             Self::Docker(error) | Self::Pull { source: error, .. } => return error.hint(),
-            _ => return None,
+            _ => return self.hint_for_binary(),
         };
         Some(hint.to_owned())
+    }
+
+    /// Returns the command that names a Nomad which works.
+    fn hint_for_binary(&self) -> Option<String> {
+        let binary = |path: &str| UserOption::NomadBinary.with(path);
+        let simulator = UserOption::Engine.with("simulator");
+        let or_simulator = format!("or {}", simulator.in_hint());
+        Some(match self {
+            Self::NoBinary { arch } if Arch::host() != Some(*arch) => format!(
+                "{}, {or_simulator}",
+                binary(&format!("{arch}=PATH")).in_command("up")
+            ),
+            Self::NoBinary { .. } => {
+                format!("{}, {or_simulator}", binary("PATH").in_command("up"))
+            }
+            Self::DownloadForbidden { .. } => format!(
+                "{}, or {}, {or_simulator}",
+                UserOption::Pull.with("missing").in_hint(),
+                binary("PATH").in_hint()
+            ),
+            Self::IsFolder { holds, arch, .. } => {
+                let program = match holds {
+                    Some(program) => program.display().to_string(),
+                    None => "PATH".to_owned(),
+                };
+                let arch = if Some(*arch) == Arch::host() {
+                    String::new()
+                } else {
+                    format!("{arch}=")
+                };
+                binary(&format!("{arch}{program}")).in_command("up")
+            }
+            Self::NotExecutable { path } => format!("chmod +x {}", path.display()),
+            Self::OtherArch { expected, .. } => {
+                binary(&format!("{expected}=PATH")).in_command("up")
+            }
+            Self::Unlike(_) => format!(
+                "{}    # or {} for each architecture",
+                simulator.in_command("up"),
+                binary("ARCH=PATH").in_hint()
+            ),
+            _ => return None,
+        })
     }
 }
 

@@ -88,12 +88,13 @@ fn run() -> Result<ExitCode, Failure> {
     let args = args.map(|arg| stored_secrets::resolve(arg, &environment.state_root));
     let args = args.collect::<Result<Vec<_>, _>>()?;
     nomad_harness::host::set_program(&args[0].to_string_lossy());
-    let as_given = effect::CommandInvocation::new(&parse(command.clone(), &args));
+    let mut matches = parse(command.clone(), &args);
+    let as_given = effect::CommandInvocation::new(&matches);
     let dropped = as_given.presets_without_effect();
-    let matches = parse(
-        settings::without_presets(command.clone(), &as_given.name, &dropped),
-        &args,
-    );
+    if !dropped.is_empty() {
+        let rest = settings::without_presets(command.clone(), &as_given.name, &dropped);
+        matches = parse(rest, &args);
+    }
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     let settings = settings?;
     let text = |word: OsString| word.to_string_lossy().into_owned();

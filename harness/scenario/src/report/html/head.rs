@@ -124,8 +124,8 @@ pub(super) fn banners(report: &Report) -> String {
 }
 
 fn facts(report: &Report) -> Vec<(&'static str, String)> {
-    let [servers, clients] = [Role::Server, Role::Client]
-        .map(|role| counted(report.agents_of(role).count(), &role.to_string()));
+    let [servers, clients] =
+        [Role::Server, Role::Client].map(|role| counted(report.agents_of(role).count(), role));
     let mut facts = vec![("Engine", report.engine_label.clone())];
     if !report.agents.is_empty() {
         facts.push(("Architecture", report.arch_label()));

@@ -12,8 +12,10 @@ use nomad_harness::runs::{self, ClusterSource, NewClusters, Reporter, RunOptions
 use rehearse_cluster::engine::EngineRequest;
 use rehearse_cluster::local::ClusterRequest;
 use rehearse_compare::LastResults;
+use rehearse_job_test::report::JobOutcomes;
 use rehearse_jobspec::jobspec::releases::NEWEST;
 use rehearse_nomad::escape;
+use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::spec::Role;
 use rehearse_scenario::runner::RunRequest;
 use rehearse_scenario::scenario::JOB_START;
@@ -126,12 +128,7 @@ pub async fn run(args: JobTestArgs, context: &Context) -> Result<ExitCode, Failu
     let version = let_nomad_read(&all, &args, &request, context).await?;
     let mut secrets = nomad_harness::job_test::add_job_secrets(context.secrets(), Some(&watched));
     supporting_jobs.add_secrets(&mut secrets);
-    watched.set_aside_rejected(&version);
-    let mut jobs = watched.outcomes(context.criteria());
-    watched.add_skipped_jobs(&version, &secrets, &mut jobs);
-    for error in watched.add_rejected_files(&version, &secrets, &mut jobs) {
-        output::message_lines(&escape::lines(&error));
-    }
+    let jobs = check_files(&mut watched, &version, &secrets, context);
     if watched.are_all_rejected() {
         let reporter = Reporter::for_jobs(jobs, &args.report, &[], secrets, terminal);
         return terminal::finish(reporter, Ok(Vec::new()), context);
@@ -163,6 +160,22 @@ pub async fn run(args: JobTestArgs, context: &Context) -> Result<ExitCode, Failu
     };
     let outcome = runs::run_all(&options, runs).await;
     terminal::finish(reporter, outcome, context)
+}
+
+/// Returns what is known of each job before any run, and prints why files are rejected.
+fn check_files(
+    watched: &mut JobsUnderTest,
+    version: &Version,
+    secrets: &RunSecrets,
+    context: &Context,
+) -> JobOutcomes {
+    watched.set_aside_rejected(version);
+    let mut jobs = watched.outcomes(context.criteria());
+    watched.add_skipped_jobs(version, secrets, &mut jobs);
+    for error in watched.add_rejected_files(version, secrets, &mut jobs) {
+        output::message_lines(&escape::lines(&error));
+    }
+    jobs
 }
 
 /// Lets the Nomad of the cluster read the jobs. Returns its version, or else the newest one.
